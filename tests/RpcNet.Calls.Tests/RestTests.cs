@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Time.Testing;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
 using RpcNet.Cluster;
@@ -39,6 +40,9 @@ public sealed class RestTests : IAsyncDisposable
     public static IEnumerable<ITheoryDataRow> ServerCountsAndKinds =>
         TestRun.Rows(new MatrixTheoryData<int, RpcMethodKind>([1, 2], Enum.GetValues<RpcMethodKind>()));
 
+    public static IEnumerable<ITheoryDataRow> EnginesCountsAndKinds =>
+        TestRun.Rows(new MatrixTheoryData<string, int, RpcMethodKind>(s_engines, [1, 2], Enum.GetValues<RpcMethodKind>()));
+
     public static MatrixTheoryData<string, bool> Sides { get; } = new(s_engines, [false, true]);
 
     private IExchange Client => _channel.CreateClient<IExchange>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(30) });
@@ -72,9 +76,9 @@ public sealed class RestTests : IAsyncDisposable
 
         Assert.All(ClientWatches.Append(server.Watch), static watch => Assert.Equal(PeerState.Alive, watch.Status.State));
         Assert.True(_channel.IsReady);
+        Assert.Single(_transport.Connections);
         server.Path.Restore();
         await Client.PingAsync();
-        Assert.Single(_transport.Connections);
     }
 
     [Theory(Timeout = Limit)]
@@ -157,6 +161,46 @@ public sealed class RestTests : IAsyncDisposable
 
         Assert.Equal([1, 11], servers.Select(static s => s.Service.Started));
         Assert.DoesNotContain(ClientWatches, static watch => watch.IsSilent);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(EnginesCountsAndKinds))]
+    public async Task Call_AfterAFirewallHasForgottenARestingConnection_ConnectsAgainBeforeItCountsAsSilent(
+        string engine, int count, RpcMethodKind kind)
+    {
+        _idleTimeout = TimeSpan.FromSeconds(14);
+        Server[] servers = count == 1 ? [await ServeAsync(engine)] : [await ServeAsync(engine), await ServeAsync(engine)];
+        await ConnectAsync(engine, servers);
+        await RestAsync(servers);
+        _transport.Route = path => servers.Single(s => s.Path.EndPoint.Equals(path)).Address;
+        Array.ForEach(servers, static server => server.Path.Cut());
+
+        await Client.CallAsync(kind, new Message([]));
+
+        Assert.Equal(count + 1, servers.Sum(static s => s.Service.Started));
+        Assert.DoesNotContain(ClientWatches, static watch => watch.IsSilent);
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData(null, 125)]
+    [InlineData(30_000, 125)]
+    [InlineData(200, 50)]
+    public async Task Answer_AfterARest_IsLateSoonerForAShortTimeout(int? timeout, int patience)
+    {
+        await ConnectAsync("Tcp");
+        var time = new FakeTimeProvider();
+        using var rest = new ConnectionRest(_transport.Connections.Single(), startsCalls: true, static () => false, time);
+        await Eventually.True(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(5));
+            return ClientWatches.Single().Rest > TimeSpan.Zero;
+        });
+        await rest.Wake();
+        time.Advance(time.GetElapsedTime(time.GetTimestamp(), rest.AnswerDueAt));
+
+        Assert.Equal(patience, rest.AnswerLateIn(timeout * TimeSpan.FromMilliseconds(1)).TotalMilliseconds);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(TimeSpan.Zero, rest.AnswerLateIn(timeout * TimeSpan.FromMilliseconds(1)));
     }
 
     [Theory(Timeout = Limit)]
@@ -323,6 +367,7 @@ public sealed class RestTests : IAsyncDisposable
             ClientCertificates = ClientCertificateMode.None,
         };
         var listener = Own(await RpcListener.StartAsync(Create(engine), new IPEndPoint(IPAddress.Loopback, 0), tls, [server]));
+        server.Address = listener.LocalEndPoint;
         server.Path = Own<BreakablePath>(
             engine is "Tcp" or "WebSocket" ? new TcpPath(listener.LocalEndPoint) : new UdpPath(listener.LocalEndPoint));
         return server;
@@ -384,6 +429,8 @@ public sealed class RestTests : IAsyncDisposable
         public Exchange Service { get; } = new();
 
         public RpcServer Rpc { get; }
+
+        public IPEndPoint Address { get; set; } = null!;
 
         public BreakablePath Path { get; set; } = null!;
 

@@ -21,6 +21,9 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
     /// <summary>Runs before each connection.</summary>
     public Func<CancellationToken, Task> ConnectDelay { get; set; } = static _ => Task.CompletedTask;
 
+    /// <summary>Says where a new connection really goes.</summary>
+    public Func<EndPoint, EndPoint> Route { get; set; } = static endPoint => endPoint;
+
     /// <summary>Runs before each lookup.</summary>
     public Func<CancellationToken, Task> LookupDelay { get; set; } = static _ => Task.CompletedTask;
 
@@ -43,7 +46,8 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
         }
 
         await ConnectDelay(cancellationToken).ConfigureAwait(false);
-        var connection = await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+        var routed = options.With(Route(options.EndPoint), options.Tls);
+        var connection = await engine.ConnectAsync(routed, cancellationToken).ConfigureAwait(false);
         Connections.Enqueue(connection);
         return connection;
     }

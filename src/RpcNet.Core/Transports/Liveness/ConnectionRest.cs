@@ -15,6 +15,9 @@ internal sealed class ConnectionRest : IDisposable
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Half of what a call waits before it tries other servers, which leaves the other half for a handshake.</summary>
+    private static readonly TimeSpan s_longestPatience = TimeSpan.FromMilliseconds(125);
+
     private readonly Lock _gate = new();
     private readonly PeerWatch? _watch;
     private readonly Func<bool> _isBusy;
@@ -41,6 +44,14 @@ internal sealed class ConnectionRest : IDisposable
 
     /// <summary>The timestamp at which the peer should have answered after the last rest.</summary>
     public long AnswerDueAt { get; private set; }
+
+    /// <summary>The time until the answer after a rest is late for a call with this timeout.</summary>
+    public TimeSpan AnswerLateIn(TimeSpan? timeout)
+    {
+        var patience = timeout / 4 is { } share && share < s_longestPatience ? share : s_longestPatience;
+        var left = _time.GetElapsedTime(_time.GetTimestamp(), AnswerDueAt) + patience;
+        return left > TimeSpan.Zero ? Timestamps.RoundUp(left) : TimeSpan.Zero;
+    }
 
     /// <summary>As <see cref="Wake"/>. Returns false if a call with this timeout should wait for the peer's answer.</summary>
     public bool TryWake(TimeSpan? timeout) => Wake().IsCompleted || _watch!.RoundTrip > ShareForPing * timeout;

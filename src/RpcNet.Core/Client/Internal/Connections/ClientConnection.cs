@@ -160,17 +160,19 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public bool TryWake(TimeSpan? timeout) => _rest.TryWake(timeout);
 
     /// <summary>Ends a rest, and waits for the server's answer. Returns false if the connection stops being ready first.</summary>
-    public async Task<bool> WakeAsync(CancellationToken cancellationToken)
+    public async Task<bool> WakeAsync()
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _streamCalls.Interrupted);
+        var interrupted = _streamCalls.Interrupted;
         if (IsReady)
         {
-            await _rest.Wake().WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _rest.Wake().WaitAsync(interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        cancellationToken.ThrowIfCancellationRequested();
         return IsReady && TryWake(timeout: null);
     }
+
+    /// <inheritdoc cref="ConnectionRest.AnswerLateIn"/>
+    public TimeSpan AnswerLateIn(TimeSpan? timeout) => _rest.AnswerLateIn(timeout);
 
     /// <inheritdoc cref="UnarySender.TryStart"/>
     public bool TryStart<TRequest, TResponse>(

@@ -3,8 +3,8 @@ using RpcNet.Threading;
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// Tries a new connection while the present one is silent and calls want its server. The server may be reachable by TCP
-/// though not by UDP, or through a new NAT mapping, or another process may have its address.
+/// Tries a new connection while the present one doesn't answer and calls want its server. The server may be reachable by
+/// TCP though not by UDP, or through a new NAT mapping, or another process may have its address.
 /// </summary>
 /// <param name="connect">Makes a connection.</param>
 /// <param name="replace">Gets the silent connection and the new one.</param>
@@ -25,11 +25,12 @@ internal sealed class Bypass(
     public Task? StartOrJoin(ClientConnection current)
     {
         var changed = current.Silence.Changed;
-        if (changed is null || !current.Silence.IsSilent)
-        {
-            return changed;
-        }
+        return changed is not null && current.Silence.IsSilent ? StartOrJoin(current, changed) : changed;
+    }
 
+    /// <summary>Tries until <paramref name="changed"/> completes. One thread at a time.</summary>
+    public Task StartOrJoin(ClientConnection current, Task changed)
+    {
         if (_ended.IsCompleted)
         {
             var attempt = BackgroundTasks.RunDetached(() => TryAsync(current, changed));

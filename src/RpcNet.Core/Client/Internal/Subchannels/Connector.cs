@@ -144,6 +144,26 @@ internal sealed partial class Connector(
         }
     }
 
+    /// <summary>
+    /// Ends a rest, and waits for the server's answer. If that is late, it also tries a new connection, because a firewall
+    /// may have forgotten the resting one. Returns false if the caller should look for a connection again.
+    /// </summary>
+    /// <param name="timeout">The timeout of the call that waits.</param>
+    public async Task<bool> WakeAsync(ClientConnection resting, TimeSpan? timeout)
+    {
+        var waking = resting.WakeAsync();
+        await ((Task)waking).WaitAsync(resting.AnswerLateIn(timeout), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (!waking.IsCompleted && !_disposed)
+            {
+                _ = Bypass.StartOrJoin(resting, waking);
+            }
+        }
+
+        return await waking.ConfigureAwait(false);
+    }
+
     /// <inheritdoc cref="ISubchannel.Recall"/>
     public void Recall(Func<ICallOwner, bool> filter, string? reason)
     {
@@ -224,11 +244,6 @@ internal sealed partial class Connector(
     private static RpcFaultException Copy(RpcFaultException failure) =>
         Faults.Unreachable(failure.Message, failure.InnerException);
 
-    /// <summary>Whether a running server has failed the handshake or turned this client away. Haste would only load it.</summary>
-    private static bool IsRejection(RpcFaultException? failure) => failure?.InnerException
-        is TransportException { Error: TransportError.AuthenticationFailed or TransportError.ApplicationProtocolMismatch }
-        or TransportException { ApplicationErrorCode: RpcErrorCode.Unauthorized or RpcErrorCode.LimitExceeded };
-
     private (Task<ClientConnection>? Connecting, TimeSpan Pause, RpcFaultException? Failure) StartOrJoin(bool isUrgent)
     {
         lock (_gate)
@@ -269,7 +284,7 @@ internal sealed partial class Connector(
             var now = time.GetTimestamp();
             var pause = _lastFailure is null ? TimeSpan.Zero : time.GetElapsedTime(now, _retryAt);
             var urgentPause = UrgentBackOff - time.GetElapsedTime(_attemptedAt, now);
-            var isEarly = isUrgent && urgentPause < pause && pause > TimeSpan.Zero && !IsRejection(_lastFailure);
+            var isEarly = isUrgent && urgentPause < pause && pause > TimeSpan.Zero && !Dial.IsRejection(_lastFailure);
             pause = isEarly ? urgentPause : pause;
             if (pause > TimeSpan.Zero)
             {

@@ -42,6 +42,11 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         e is RpcFaultException { InnerException: TransportException { ApplicationErrorCode: RpcErrorCode.LimitExceeded } }
             or TransportException { ApplicationErrorCode: RpcErrorCode.LimitExceeded };
 
+    /// <summary>Whether a running server has failed the handshake or turned this client away. Haste would only load it.</summary>
+    public static bool IsRejection(RpcFaultException? failure) => failure?.InnerException
+        is TransportException { Error: TransportError.AuthenticationFailed or TransportError.ApplicationProtocolMismatch }
+        or TransportException { ApplicationErrorCode: RpcErrorCode.Unauthorized or RpcErrorCode.LimitExceeded };
+
     public async Task<ClientConnection> RunAsync(CancellationToken cancellationToken)
     {
         if (options.PrepareTls is { } prepare)

@@ -206,19 +206,20 @@ internal sealed class DirectSender(
         {
             var connection = await FindConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
             if (connection.TryWake(setup.Owner.Timeout)
-                || await WakeAsync(connection, method, setup.Deadline, cancellationToken).ConfigureAwait(false))
+                || await WakeAsync(connection, method, setup, cancellationToken).ConfigureAwait(false))
             {
                 return connection;
             }
         }
     }
 
-    private async Task<bool> WakeAsync(ClientConnection connection, RpcMethod method, CallDeadline deadline, CancellationToken token)
+    private async Task<bool> WakeAsync(ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken token)
     {
-        using var scope = new DeadlineScope(method, deadline, token);
+        using var scope = new DeadlineScope(method, setup.Deadline, token);
         try
         {
-            return await connection.WakeAsync(scope.Token).ConfigureAwait(false);
+            return Array.Find(connectors, c => c.Usable == connection) is { } connector
+                && await connector.WakeAsync(connection, setup.Owner.Timeout).WaitAsync(scope.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
         {

@@ -155,8 +155,8 @@ internal sealed class Subchannel : ISubchannel
     }
 
     public PendingConnection? StartWaking(TimeSpan? timeout) =>
-        !TryWake(timeout) && _connectors.Select(static c => c.Ready).OfType<ClientConnection>().FirstOrDefault() is { } waking
-            ? new(waking.WakeAsync(CancellationToken.None), waking.AnswerDueAt) { IsWaking = true }
+        !TryWake(timeout) && Array.Find(_connectors, static c => c.Ready is not null) is { Usable: { } resting } connector
+            ? new(connector.WakeAsync(resting, timeout), resting.AnswerDueAt) { IsWaking = true }
             : null;
 
     public async ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken)
