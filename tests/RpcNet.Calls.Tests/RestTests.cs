@@ -40,8 +40,8 @@ public sealed class RestTests : IAsyncDisposable
     public static IEnumerable<ITheoryDataRow> ServerCountsAndKinds =>
         TestRun.Rows(new MatrixTheoryData<int, RpcMethodKind>([1, 2], Enum.GetValues<RpcMethodKind>()));
 
-    public static IEnumerable<ITheoryDataRow> EnginesCountsAndKinds =>
-        TestRun.Rows(new MatrixTheoryData<string, int, RpcMethodKind>(s_engines, [1, 2], Enum.GetValues<RpcMethodKind>()));
+    public static IEnumerable<ITheoryDataRow> TcpCountsAndKinds =>
+        TestRun.Rows(new MatrixTheoryData<string, int, RpcMethodKind>(["Tcp", "WebSocket"], [1, 2], Enum.GetValues<RpcMethodKind>()));
 
     public static MatrixTheoryData<string, bool> Sides { get; } = new(s_engines, [false, true]);
 
@@ -62,12 +62,6 @@ public sealed class RestTests : IAsyncDisposable
     public async Task Connection_WithoutCalls_ExpectsNoKeepAlivesAndStaysReady(string engine)
     {
         var server = await ConnectAsync(engine);
-        if (server.Path is UdpPath path)
-        {
-            // The test skips the time before a rest, in which the first call's data is acknowledged.
-            await WhenQuietAsync(path, s_idleTimeout / 10);
-        }
-
         await RestAsync(server);
 
         // The time itself is the subject. Without a rest, both sides would find each other silent.
@@ -164,7 +158,7 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [Theory(Timeout = Limit)]
-    [MemberData(nameof(EnginesCountsAndKinds))]
+    [MemberData(nameof(TcpCountsAndKinds))]
     public async Task Call_AfterAFirewallHasForgottenARestingConnection_ConnectsAgainBeforeItCountsAsSilent(
         string engine, int count, RpcMethodKind kind)
     {
@@ -179,6 +173,27 @@ public sealed class RestTests : IAsyncDisposable
 
         Assert.Equal(count + 1, servers.Sum(static s => s.Service.Started));
         Assert.DoesNotContain(ClientWatches, static watch => watch.IsSilent);
+    }
+
+    /// <summary>The handshakes of many clients would only slow a server that has paused.</summary>
+    [Theory(Timeout = Limit)]
+    [InlineData("Ngtcp2")]
+    [InlineData("SystemNetQuic")]
+    public async Task Call_WhoseAnswerByQuicIsLate_StartsNoHandshake(string engine)
+    {
+        _idleTimeout = TimeSpan.FromSeconds(14);
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+        var handshakes = 0;
+        _transport.ConnectDelay = _ => Task.FromResult(Interlocked.Increment(ref handshakes));
+        server.Path.Cut();
+
+        var call = Client.PingAsync().AsTask();
+        await Task.Delay(s_idleTimeout, TestContext.Current.CancellationToken);
+
+        Assert.Equal(0, handshakes);
+        server.Path.Restore();
+        await call;
     }
 
     [Theory(Timeout = Limit)]
@@ -354,8 +369,14 @@ public sealed class RestTests : IAsyncDisposable
 
     private async Task RestAsync(params Server[] servers)
     {
+        // The test skips the time in which the packets of the first call, and those that begin the rest, are acknowledged.
+        await SettleAsync();
         await _clientClock.RestAsync(ClientWatches);
         await _serverClock.RestAsync(servers.Select(static s => s.Watch));
+        await SettleAsync();
+
+        Task SettleAsync() =>
+            Task.WhenAll(servers.Select(static s => s.Path).OfType<UdpPath>().Select(static p => WhenQuietAsync(p, s_idleTimeout / 10)));
     }
 
     private async Task<Server> ServeAsync(string engine)
@@ -366,12 +387,26 @@ public sealed class RestTests : IAsyncDisposable
             SelectIdentity = static _ => TestCertificates.Shared.Server,
             ClientCertificates = ClientCertificateMode.None,
         };
-        var listener = Own(await RpcListener.StartAsync(Create(engine), new IPEndPoint(IPAddress.Loopback, 0), tls, [server]));
+        var address = new IPEndPoint(IPAddress.Loopback, 0);
+        var listener = Own(await RpcListener.StartAsync(Create(engine), address, tls, [server], WithIdleTimeout));
         server.Address = listener.LocalEndPoint;
         server.Path = Own<BreakablePath>(
             engine is "Tcp" or "WebSocket" ? new TcpPath(listener.LocalEndPoint) : new UdpPath(listener.LocalEndPoint));
         return server;
     }
+
+    /// <summary>The smaller idle timeout of both sides applies, so the server needs the test's too.</summary>
+    private TransportListenerOptions WithIdleTimeout(TransportListenerOptions options) => new()
+    {
+        EndPoint = options.EndPoint,
+        Tls = options.Tls,
+        ApplicationProtocols = options.ApplicationProtocols,
+        DefaultStreamErrorCode = options.DefaultStreamErrorCode,
+        DefaultCloseErrorCode = options.DefaultCloseErrorCode,
+        MaxInboundBidirectionalStreams = options.MaxInboundBidirectionalStreams,
+        IdleTimeout = _idleTimeout,
+        KeepAliveInterval = 0.4 * _idleTimeout,
+    };
 
     private async Task<Server> ConnectAsync(string engine)
     {

@@ -145,8 +145,8 @@ internal sealed partial class Connector(
     }
 
     /// <summary>
-    /// Ends a rest, and waits for the server's answer. If that is late, it also tries a new connection, because a firewall
-    /// may have forgotten the resting one. Returns false if the caller should look for a connection again.
+    /// Ends a rest, and waits for the server's answer. Returns false if the caller should look for a connection again.
+    /// Unlike QUIC, TCP doesn't survive a firewall that forgets it, so a late answer also starts a new connection there.
     /// </summary>
     /// <param name="timeout">The timeout of the call that waits.</param>
     public async Task<bool> WakeAsync(ClientConnection resting, TimeSpan? timeout)
@@ -155,7 +155,7 @@ internal sealed partial class Connector(
         await ((Task)waking).WaitAsync(resting.AnswerLateIn(timeout), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            if (!waking.IsCompleted && !_disposed)
+            if (!waking.IsCompleted && !_disposed && resting.Transport.Path.Protocol != TransportPath.Quic.Protocol)
             {
                 _ = Bypass.StartOrJoin(resting, waking);
             }
