@@ -196,6 +196,39 @@ public sealed class PageTests(Browser browser)
         }
     }
 
+    [Theory(Timeout = 120_000)]
+    [InlineData(0)]
+    [InlineData(5_000)]
+    public async Task Slider_MovedBackFromAnEventBeforeThePageIsDrawn_ShowsTheTimeBeforeIt(int millisecondsLater)
+    {
+        var admin = new FakeAdmin();
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        var time = DateTimeOffset.UtcNow.AddMinutes(-10);
+        admin.Send(FakeAdmin.Update(FakeAdmin.Member("a"), FakeAdmin.Member("b")) with
+        {
+            Events = [new() { Time = time, Kind = AdminEventKind.Joined, Member = "b", Observer = "a", Text = "b joined" }],
+        });
+        await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
+        await Expect(tab.Row("b")).ToBeVisibleAsync();
+
+        await tab.Page.EvaluateAsync(
+            """
+            later => {
+              document.getElementById("earlier").click();
+              const now = Date.now;
+              Date.now = () => now() + later;
+              const slider = document.getElementById("moment");
+              slider.stepDown();
+              slider.dispatchEvent(new Event("input"));
+            }
+            """,
+            millisecondsLater);
+
+        await Expect(tab.Page.Locator("#when")).ToContainTextAsync("10 min ago");
+        await Expect(tab.Row("b")).ToHaveCountAsync(0);
+        tab.AssertNoErrors();
+    }
+
     [Fact(Timeout = 120_000)]
     public async Task Keyboard_Alone_FindsAndDrainsAMember()
     {

@@ -36,12 +36,15 @@ export class Timeline {
   #window = 0;
   #moment = null;
 
+  // The slider's value counts from this time, not from the time of the input.
+  #shownAt = 0;
+
   constructor(cluster, onChange) {
     this.cluster = cluster;
     this.onChange = onChange;
     this.#slider.addEventListener("input", () => {
       const seconds = Number(this.#slider.value);
-      this.#go(seconds === 0 ? null : cluster.now + seconds * 1000);
+      this.#go(seconds === 0 ? null : this.#shownAt + seconds * 1000);
     });
     $("live").addEventListener("click", () => {
       this.#go(null);
@@ -66,6 +69,7 @@ export class Timeline {
     if (at !== null && at < now - hour) this.#moment = null;
     const oldest = Math.min(events[0]?.time ?? now, ...[...this.cluster.members.values()].map(m => m.since));
     this.#setWindow(windows.find(w => oldest > now - w.length) ?? windows.at(-1));
+    this.#shownAt = now;
     this.#slider.value = at === null ? 0 : Math.round((at - now) / 1000);
     const text = at === null ? "Now" : `${clock(at)}, ${span(now - at)} ago`;
     setText($("when"), text);
@@ -88,6 +92,9 @@ export class Timeline {
 
   #go(moment) {
     this.#moment = moment;
+
+    // The next key may come before the page is drawn, and moves the slider from where it is.
+    this.show();
     this.onChange();
   }
 
