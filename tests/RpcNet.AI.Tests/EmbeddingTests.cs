@@ -39,19 +39,19 @@ public sealed class EmbeddingTests
     public async Task Texts_OfSeveralCallers_AreComputedTogether()
     {
         var generator = new LengthGenerator { Gate = new TaskCompletionSource() };
-        await using var host = await StartAsync(generator);
+        using var queue = new BatchQueue();
+        await using var host = await ModelHost.StartAsync(
+            builder => builder.AddEmbeddingGenerator("minilm", _ => generator, o => o.Name = queue.Name),
+            static (services, target) => services.AddRpcEmbeddingGenerator(target));
         var first = Client(host).GenerateVectorAsync("a");
         await generator.Started.Task;
         var others = Enumerable.Range(2, 8).Select(i => Client(host).GenerateVectorAsync(new string('x', i))).ToList();
-        while (host.Worker.Services.GetRequiredService<RpcNet.Server.RpcServer>().CallsInFlight < 9)
-        {
-            await Task.Delay(1);
-        }
+        await Eventually.True(() => queue.Length == 8);
 
         generator.Gate.SetResult();
         await first;
         Assert.Equal(Enumerable.Range(2, 8), (await Task.WhenAll(others)).Select(static v => (int)v.Span[0]));
-        Assert.InRange(generator.Batches.Count, 2, 4);
+        Assert.Equal([1, 8], generator.Batches.Select(static batch => batch.Length));
     }
 
     [Fact]
