@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.Versioning;
 using RpcNet.Memory;
 using RpcNet.Testing;
 using RpcNet.Testing.FaultProxy;
+using RpcNet.Transports.SystemNetQuic;
 
 namespace RpcNet.Transports.Tests.SystemNetQuic;
 
@@ -10,11 +12,15 @@ namespace RpcNet.Transports.Tests.SystemNetQuic;
 /// msquic's buffers, which the budget doesn't see. A write that ends on a path which loses every packet is in the send buffer.
 /// </summary>
 [Tier(Tier.System)]
+[SupportedOSPlatform("linux")]
+[SupportedOSPlatform("macos")]
+[SupportedOSPlatform("windows")]
 public sealed class TightBuffersTests : IAsyncDisposable
 {
     private const int Budget = 64 << 20;
     private const int Small = 100;
     private const int Large = 32 << 10;
+    private const int Backlog = 2 << 20;
 
     // The first window of 64 KiB, and what .NET takes out of it before anybody reads.
     private const int MostUnreadInFirstWindow = 192 << 10;
@@ -80,9 +86,11 @@ public sealed class TightBuffersTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Window_OfAStreamThatIsReadQuickly_GrowsOnlyWhileTheBudgetIsNotFull(bool isServer)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task Window_OfAStreamThatIsReadQuickly_GrowsOnlyWhenAShortageIsOver(bool isServer, bool hasBacklog)
     {
         var (sender, receiver) = await ConnectAsync(isServer);
         _proxy.SetFaults(new UdpFaults { Delay = TimeSpan.FromMilliseconds(10) });
@@ -94,6 +102,16 @@ public sealed class TightBuffersTests : IAsyncDisposable
         var receiving = Own(await Eventually.Soon(receiver.AcceptStreamAsync()));
         await Eventually.Soon(ReadAsync(receiving, 1));
         _peersMemory.Add(Budget);
+        if (hasBacklog)
+        {
+            // The count of other streams' unread data ends as soon as their readers go on.
+            var memory = ((SystemNetQuicConnection)receiver).Memory;
+            memory.Add(Backlog);
+            await sending.WriteAsync(new byte[1], endStream: false);
+            await Eventually.Soon(ReadAsync(receiving, 1));
+            memory.Add(-Backlog);
+            _peersMemory.Add(-Budget);
+        }
 
         long unread = 0;
         using var stop = new CancellationTokenSource();
@@ -103,7 +121,8 @@ public sealed class TightBuffersTests : IAsyncDisposable
         await Task.Delay(500);
         Assert.InRange(Interlocked.Read(ref unread), 0, MostUnreadInFirstWindow);
 
-        _peersMemory.Add(-Budget);
+        _peersMemory.Add(hasBacklog ? 0 : -Budget);
+        await Task.Delay(hasBacklog ? TightBuffers.CatchUpTime : TimeSpan.Zero);
         await Eventually.Soon(ReadSomeAsync());
         await Eventually.True(() => Interlocked.Read(ref unread) > MostUnreadInFirstWindow);
 

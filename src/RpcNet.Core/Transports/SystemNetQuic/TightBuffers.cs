@@ -25,8 +25,15 @@ internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnect
     /// <summary>A connection with this much counted data has many busy streams, so it's fast with small buffers too.</summary>
     private const int BusyBytes = 1 << 20;
 
+    /// <summary>
+    /// How long the windows of a busy connection stay small after a shortage. Streams don't count while they're read, so the
+    /// shortage seems to be over just when their readers catch up, and all windows would double.
+    /// </summary>
+    public static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private int _largeWrites;
+    private long _caughtUpAt;
     private volatile Level _level;
 
     private enum Level
@@ -61,10 +68,14 @@ internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnect
     {
         // The uncounted buffers can be several times the counted ones.
         var budget = connection.Budget;
-        var isShort = budget.IsFull() || (budget.Used >= budget.Limit / 4 && connection.Bytes >= BusyBytes);
-        if (!isShort)
+        if (budget.Used >= budget.Limit / 4 && connection.Bytes >= BusyBytes)
         {
-            return Level.Free;
+            Volatile.Write(ref _caughtUpAt, Timestamps.After(CatchUpTime, TimeProvider.System));
+        }
+        else if (!budget.IsFull())
+        {
+            var isCatchingUp = _level != Level.Free && TimeProvider.System.GetTimestamp() < Volatile.Read(ref _caughtUpAt);
+            return isCatchingUp ? Level.SmallWindows : Level.Free;
         }
 
         return Volatile.Read(ref _largeWrites) > 0 ? Level.SmallWindowsAndNoSendBuffer : Level.SmallWindows;
