@@ -298,6 +298,38 @@ public sealed class RestTests : IAsyncDisposable
         Assert.True(await draining);
     }
 
+    /// <summary>A full server gives the place of a silent client to a new one, so it must know who is silent.</summary>
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Server_ThatBecomesFull_WakesItsConnectionsAndKeepsThemAwake(string engine)
+    {
+        // One address can have half of the places.
+        var server = await ServeAsync(engine, maxConnections: 4);
+        await ConnectAsync(engine, [server]);
+        await RestAsync(server);
+
+        await CreateChannel(Create(engine), server.Address).ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
+
+        await Eventually.True(() => server.Watch.Rest == TimeSpan.Zero);
+        _serverClock.Pass(seconds: 100);
+        Assert.Equal(TimeSpan.Zero, server.Watch.Rest);
+        await Task.Delay(2 * s_idleTimeout, TestContext.Current.CancellationToken);
+        Assert.False(server.Watch.IsSilent);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Call_AfterARestThatTheServerAnswers_KeepsTheConnection(string engine)
+    {
+        await RestAsync(await ConnectAsync(engine));
+
+        // A busy machine can make the answer late. The call must still not need a new connection.
+        _transport.ConnectDelay = static token => Task.Delay(Timeout.InfiniteTimeSpan, token);
+        await Client.PingAsync();
+
+        Assert.False(Assert.Single(_transport.Connections).Closed.IsCompleted);
+    }
+
     /// <summary>Nobody can reach an agent until it has noticed that its hub is gone, and its callers wait only 5 s for that.</summary>
     [Theory(Timeout = Limit)]
     [InlineData("Ngtcp2")]
@@ -379,9 +411,9 @@ public sealed class RestTests : IAsyncDisposable
             Task.WhenAll(servers.Select(static s => s.Path).OfType<UdpPath>().Select(static p => WhenQuietAsync(p, s_idleTimeout / 10)));
     }
 
-    private async Task<Server> ServeAsync(string engine)
+    private async Task<Server> ServeAsync(string engine, int? maxConnections = null)
     {
-        var server = new Server(_serverClock);
+        var server = new Server(_serverClock, maxConnections);
         var tls = new TlsServerOptions
         {
             SelectIdentity = static _ => TestCertificates.Shared.Server,
@@ -418,9 +450,17 @@ public sealed class RestTests : IAsyncDisposable
     private async Task ConnectAsync(string engine, Server[] servers, TimeSpan? keepAliveInterval = null)
     {
         _transport = new NamingTransport(Create(engine), static _ => []);
+        _channel = CreateChannel(_transport, servers is [var only] ? only.Path.EndPoint : await ListAsync(servers), keepAliveInterval);
+        await _channel.ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
+        await _channel.CallAllAsync<IExchange, Message>(static (client, token) => client.AskAsync(new Message([]), token));
+        Assert.All(servers, static server => Assert.Equal(1, server.Service.Started));
+    }
+
+    private RpcChannel CreateChannel(ITransport transport, RpcTarget target, TimeSpan? keepAliveInterval = null)
+    {
         var options = new RpcChannelOptions
         {
-            Target = servers is [var only] ? only.Path.EndPoint : await ListAsync(servers),
+            Target = target,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
             ConnectTimeout = TimeSpan.FromSeconds(20),
             IdleTimeout = _idleTimeout,
@@ -428,10 +468,7 @@ public sealed class RestTests : IAsyncDisposable
             StatedKeepAliveInterval = keepAliveInterval,
             Balancing = new() { Strategy = Balancing.LoadBalancingStrategy.RoundRobin },
         };
-        _channel = Own(new RpcChannel(_transport, options, timeProvider: _clientClock));
-        await _channel.ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
-        await _channel.CallAllAsync<IExchange, Message>(static (client, token) => client.AskAsync(new Message([]), token));
-        Assert.All(servers, static server => Assert.Equal(1, server.Service.Started));
+        return Own(new RpcChannel(transport, options, timeProvider: _clientClock));
     }
 
     private async Task<RpcTarget> ListAsync(Server[] servers)
@@ -458,8 +495,11 @@ public sealed class RestTests : IAsyncDisposable
     {
         private readonly ConcurrentQueue<ITransportConnection> _connections = new();
 
-        public Server(TimeProvider time) =>
-            Rpc = new RpcServer(new RpcServiceMap().AddService<IExchange>(Service), new RpcServerOptions(), loggerFactory: null, time);
+        public Server(TimeProvider time, int? maxConnections = null)
+        {
+            var options = new RpcServerOptions { MaxConnections = maxConnections };
+            Rpc = new RpcServer(new RpcServiceMap().AddService<IExchange>(Service), options, loggerFactory: null, time);
+        }
 
         public Exchange Service { get; } = new();
 

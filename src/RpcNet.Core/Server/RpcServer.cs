@@ -164,7 +164,16 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             return;
         }
 
-        var serving = new ServerConnection(this, connection, _time, _logger);
+        // A full server must know which clients are silent, so its connections don't rest.
+        var serving = new ServerConnection(this, connection, () => _admission.IsFull(address), _time, _logger);
+        if (_admission.IsFull(address))
+        {
+            foreach (var (_, other) in _connections)
+            {
+                other.Wake();
+            }
+        }
+
         _connections[connection] = serving;
         ConnectionMetrics.Server.Add(serving);
         try

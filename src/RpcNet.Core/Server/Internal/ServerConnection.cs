@@ -31,7 +31,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private PauseTolerance? _pauses;
     private volatile bool _hasTimedOut;
 
-    public ServerConnection(RpcServer server, ITransportConnection transport, TimeProvider time, ILogger logger)
+    public ServerConnection(RpcServer server, ITransportConnection transport, Func<bool> isFull, TimeProvider time, ILogger logger)
     {
         _server = server;
         _transport = transport;
@@ -47,7 +47,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         };
         _caller = new ConnectionCaller(transport, options, server.Host);
         _gate = new ConnectionGate(server.Gate, server.Host, _caller, time, server.DrainStarted);
-        _rest = new ConnectionRest(transport, startsCalls: false, () => _calls is not { Running: 0 } || !arrivals.IsEmpty, time);
+        _rest = new ConnectionRest(
+            transport, startsCalls: false, () => _calls is not { Running: 0 } || !arrivals.IsEmpty || isFull(), time);
         _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _rest, _limits.CallsPerConnection);
         _memory = new ConnectionMemory(options.Memory, server.Memory, arrivals);
         _control = new ServerControl(transport, _gate, errors, DescribeServer);
@@ -70,6 +71,9 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     int IMeasuredConnection.Lanes => _lanes.Count;
 
     long IMeasuredConnection.QueuedBytes => _lanes.QueuedBytes;
+
+    /// <summary>Ends the connection's rest, so that a silent client is noticed soon.</summary>
+    public void Wake() => _ = _rest.Wake();
 
     /// <summary>Accepts the client's streams until the connection ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
