@@ -301,20 +301,28 @@ public sealed class RestTests : IAsyncDisposable
     /// <summary>A full server gives the place of a silent client to a new one, so it must know who is silent.</summary>
     [Theory(Timeout = Limit)]
     [MemberData(nameof(Engines))]
-    public async Task Server_ThatBecomesFull_WakesItsConnectionsAndKeepsThemAwake(string engine)
+    public async Task Server_WhileItIsFull_KeepsItsConnectionsAwake(string engine)
     {
         // One address can have half of the places.
         var server = await ServeAsync(engine, maxConnections: 4);
         await ConnectAsync(engine, [server]);
         await RestAsync(server);
 
-        await CreateChannel(Create(engine), server.Address).ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
+        var second = CreateChannel(Create(engine), server.Address);
+        await second.ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
 
         await Eventually.True(() => server.Watch.Rest == TimeSpan.Zero);
         _serverClock.Pass(seconds: 100);
         Assert.Equal(TimeSpan.Zero, server.Watch.Rest);
         await Task.Delay(2 * s_idleTimeout, TestContext.Current.CancellationToken);
         Assert.False(server.Watch.IsSilent);
+
+        await second.DisposeAsync();
+        await Eventually.True(() =>
+        {
+            _serverClock.Pass(seconds: 5);
+            return server.Watch.Rest > TimeSpan.Zero;
+        });
     }
 
     [Theory(Timeout = Limit)]
