@@ -23,7 +23,7 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastPing;
     private long _lastLook;
     private TimeSpan _roundTrip;
-    private TimeSpan? _lastMeasured;
+    private TimeSpan _lastMeasured;
     private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
@@ -81,13 +81,14 @@ internal sealed class TcpLiveness : IDisposable
         {
             // One slow answer may be due to a pause.
             var measured = _time.GetElapsedTime(_lastPing);
-            _roundTrip = Min(measured, _lastMeasured ?? measured);
+            _roundTrip = Min(measured, _lastMeasured);
             (_lastMeasured, _awaitsPong) = (measured, false);
         }
     }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
-    public void Start(Action onTimer)
+    /// <param name="roundTrip">The first measurement; zero if there is none.</param>
+    public void Start(Action onTimer, TimeSpan roundTrip)
     {
         if (_carrier.SocketBelow is { } socket)
         {
@@ -95,6 +96,7 @@ internal sealed class TcpLiveness : IDisposable
         }
 
         _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
+        _roundTrip = _lastMeasured = roundTrip;
         _timer = new LivenessTimer(_time, onTimer);
         Arm(TimeSpan.MaxValue);
     }
@@ -145,7 +147,9 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(Watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            (_lastPing, _awaitsPong) = (_time.GetTimestamp(), true);
+            // A pong doesn't say which ping it answers, so a ping is timed only if it's answered before the next one.
+            _awaitsPong = _roundTrip < Rest + _options.GetKeepAliveInterval(_idleTimeout);
+            _lastPing = _time.GetTimestamp();
             _sender.SendPing();
         }
         else
