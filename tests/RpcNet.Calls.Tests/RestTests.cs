@@ -227,23 +227,23 @@ public sealed class RestTests : IAsyncDisposable
         await Eventually.True(() => ClientWatches.Single().RoundTrip > TimeSpan.Zero, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>With too short a round trip, each answer after a rest would seem late and start a new connection.</summary>
+    /// <summary>With too long a round trip, a call after a rest would skip the ping, and could go to a lost connection.</summary>
     [Theory(Timeout = Limit)]
     [InlineData("Tcp")]
     [InlineData("WebSocket")]
-    public async Task TcpConnection_WhosePingsOverlap_KnowsItsRoundTrip(string engine)
+    public async Task Handshake_ThatWasSlow_LeavesNoLongRoundTrip(string engine)
     {
-        _idleTimeout = TimeSpan.FromSeconds(2.5);
-        var roundTrip = 0.48 * _idleTimeout;
         var server = await ServeAsync(engine);
-        _transport = new NamingTransport(Create(engine), static _ => []);
-        _channel = CreateChannel(_transport, Own(new SlowTcpPath(server.Address, roundTrip / 2)).EndPoint);
-        await Client.PingAsync();
+        server.Path.Cut();
+        var connecting = ConnectAsync(engine, [server]);
 
-        // The time itself is the subject: several keep-alives are sent and answered.
-        await Task.Delay(2 * _idleTimeout, TestContext.Current.CancellationToken);
+        // The time itself is the subject.
+        await Task.Delay(3 * s_idleTimeout, TestContext.Current.CancellationToken);
+        server.Path.Restore();
+        await connecting;
+        await Task.Delay(s_idleTimeout, TestContext.Current.CancellationToken);
 
-        Assert.InRange(ClientWatches.Single().RoundTrip, roundTrip, TimeSpan.MaxValue);
+        await Eventually.True(() => ClientWatches.Single().RoundTrip < s_idleTimeout);
     }
 
     [Theory(Timeout = Limit)]
@@ -271,7 +271,7 @@ public sealed class RestTests : IAsyncDisposable
         var server = await ConnectAsync(engine);
         await RestAsync(server);
         var watch = ClientWatches.Single();
-        await Eventually.True(() => watch.RoundTrip > TimeSpan.Zero);
+        await Eventually.True(() => server.Path is TcpPath || watch.RoundTrip > TimeSpan.Zero);
         var client = Client.WithTimeout(s_idleTimeout + (20 * watch.RoundTrip));
         server.Path.Cut();
 

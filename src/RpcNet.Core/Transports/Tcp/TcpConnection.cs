@@ -92,8 +92,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() =>
         [.. _certificateCheck.Intermediates.Select(static der => X509CertificateLoader.LoadCertificate(der))];
 
-    /// <param name="roundTrip">What the handshake says about the round trip; zero if it says nothing.</param>
-    public void Start(TimeSpan roundTrip)
+    public void Start()
     {
         // The connection outlives the call that opened it, so it mustn't keep that call's ambient data.
         using (ExecutionContext.SuppressFlow())
@@ -106,7 +105,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
             {
                 if (_end is null)
                 {
-                    _liveness.Start(OnTimer, roundTrip);
+                    _liveness.Start(OnTimer);
                 }
             }
         }

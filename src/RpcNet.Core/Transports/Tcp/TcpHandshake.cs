@@ -37,7 +37,6 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
     public async Task<TcpConnection> ConnectAsync(
         Carrier carrier, TransportConnectOptions options, string targetHost, PeerCertificateCheck check)
     {
-        var startedAt = time.GetTimestamp();
         var tls = new SslStream(carrier.Stream);
         try
         {
@@ -70,11 +69,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
                 throw Failures.FromPeer((long)Failure.ApplicationProtocolMismatch);
             }
 
-            var connection = await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
-
-            // With TLS 1.2 as with 1.3, the server's settings arrive after two round trips.
-            connection.Start(roundTrip: time.GetElapsedTime(startedAt) / 2);
-            return connection;
+            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
         }
         catch
         {
@@ -111,9 +106,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
                 throw new AuthenticationException($"The client was refused: {failure}. {check.Rejection}");
             }
 
-            var connection = await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
-            connection.Start(roundTrip: TimeSpan.Zero);
-            return connection;
+            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -212,7 +205,9 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         var route = TcpRoute.Of(carrier.LocalEndPoint, carrier.RemoteEndPoint, tls.IsServer);
         await PeerSettings.SendAsync(tls, options, route, CancellationToken.None).ConfigureAwait(false);
         var settings = await PeerSettings.ReceiveAsync(tls, CancellationToken.None).ConfigureAwait(false);
-        return new TcpConnection(carrier, tls, options, settings, check, logger, time);
+        var connection = new TcpConnection(carrier, tls, options, settings, check, logger, time);
+        connection.Start();
+        return connection;
     }
 
     private async Task DiscardAsync(Task<TcpConnection> late, EndPoint peer)

@@ -15,6 +15,7 @@ internal sealed class TcpLiveness : IDisposable
     private readonly TransportConnectionOptions _options;
     private readonly TimeProvider _time;
     private readonly TimeSpan _idleTimeout;
+    private readonly PingTimes _pings;
     private readonly TcpStall? _stall;
     private readonly SourceAddress? _source;
     private RecentFailures? _stalls;
@@ -22,9 +23,6 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
-    private TimeSpan _roundTrip;
-    private TimeSpan _lastMeasured;
-    private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
     private bool _isHurried;
@@ -36,6 +34,7 @@ internal sealed class TcpLiveness : IDisposable
         _options = options;
         _time = time;
         _idleTimeout = options.GetIdleTimeout(peer.IdleTimeout);
+        _pings = new PingTimes(_idleTimeout, time);
         if (_idleTimeout != Timeout.InfiniteTimeSpan)
         {
             _stall = new TcpStall(_idleTimeout);
@@ -43,7 +42,7 @@ internal sealed class TcpLiveness : IDisposable
             Watch = new PeerWatch(_idleTimeout, time)
             {
                 CanWait = true,
-                Ping = canRest ? sender.SendPing : null,
+                Ping = canRest ? SendPing : null,
                 RestChanged = canRest ? () => _timer?.Set(TimeSpan.Zero) : null,
             };
         }
@@ -75,20 +74,10 @@ internal sealed class TcpLiveness : IDisposable
         Watch?.OnHeard();
     }
 
-    public void OnPong()
-    {
-        if (_awaitsPong)
-        {
-            // One slow answer may be due to a pause.
-            var measured = _time.GetElapsedTime(_lastPing);
-            _roundTrip = Min(measured, _lastMeasured);
-            (_lastMeasured, _awaitsPong) = (measured, false);
-        }
-    }
+    public void OnPong() => _pings.OnPong();
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
-    /// <param name="roundTrip">The first measurement; zero if there is none.</param>
-    public void Start(Action onTimer, TimeSpan roundTrip)
+    public void Start(Action onTimer)
     {
         if (_carrier.SocketBelow is { } socket)
         {
@@ -96,7 +85,6 @@ internal sealed class TcpLiveness : IDisposable
         }
 
         _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
-        _roundTrip = _lastMeasured = roundTrip;
         _timer = new LivenessTimer(_time, onTimer);
         Arm(TimeSpan.MaxValue);
     }
@@ -139,7 +127,7 @@ internal sealed class TcpLiveness : IDisposable
         ExcusePause();
         NoticeChangedRoute();
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _roundTrip)) is not { } nextCheck)
+        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _pings.RoundTrip)) is not { } nextCheck)
         {
             return Watch!.DescribeLoss(_carrier.RemoteEndPoint);
         }
@@ -147,10 +135,8 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(Watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            // A pong doesn't say which ping it answers, so a ping is timed only if it's answered before the next one.
-            _awaitsPong = _roundTrip < Rest + _options.GetKeepAliveInterval(_idleTimeout);
             _lastPing = _time.GetTimestamp();
-            _sender.SendPing();
+            SendPing();
         }
         else
         {
@@ -183,6 +169,12 @@ internal sealed class TcpLiveness : IDisposable
     public void FireSoon() => _timer?.Set(LivenessTimer.RetryDelay);
 
     public void Dispose() => _timer?.Dispose();
+
+    private void SendPing()
+    {
+        _pings.OnPing();
+        _sender.SendPing();
+    }
 
     // The kernel doubles the time between retransmissions, so calls would go on long after the network is back.
     private void HurryRetransmissions(bool isHurried)

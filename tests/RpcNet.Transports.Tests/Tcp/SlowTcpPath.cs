@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 
-namespace RpcNet.Calls.Tests.Support;
+namespace RpcNet.Transports.Tests.Tcp;
 
 /// <summary>Relays one TCP connection, and delays its data in both directions.</summary>
 internal sealed class SlowTcpPath : IAsyncDisposable
