@@ -247,6 +247,30 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [Theory(Timeout = Limit)]
+    [InlineData("Tcp")]
+    [InlineData("WebSocket")]
+    public async Task Path_ThatBecomesFastDuringARest_LeavesNoLongRoundTrip(string engine)
+    {
+        _idleTimeout = TimeSpan.FromSeconds(2.5);
+        var roundTrip = TimeSpan.FromSeconds(0.6);
+        var server = await ServeAsync(engine);
+        var path = Own(new SlowTcpPath(server.Address, roundTrip / 2));
+        _transport = new NamingTransport(Create(engine), static _ => []);
+        _channel = CreateChannel(_transport, path.EndPoint);
+        await Client.PingAsync();
+        var watch = ClientWatches.Single();
+        await Eventually.True(() => watch.RoundTrip >= roundTrip);
+        await RestAsync(server);
+
+        // The time itself is the subject: the call finds a keep-alive due.
+        await Task.Delay(_idleTimeout, TestContext.Current.CancellationToken);
+        path.EndDelay();
+        await Client.PingAsync();
+
+        await Eventually.True(() => watch.RoundTrip < roundTrip);
+    }
+
+    [Theory(Timeout = Limit)]
     [MemberData(nameof(ServerCountsAndKinds))]
     public async Task Call_WithoutTheTimeForAPing_IsSentAtOnce(int count, RpcMethodKind kind)
     {

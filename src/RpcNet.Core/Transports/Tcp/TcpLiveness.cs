@@ -15,7 +15,6 @@ internal sealed class TcpLiveness : IDisposable
     private readonly TransportConnectionOptions _options;
     private readonly TimeProvider _time;
     private readonly TimeSpan _idleTimeout;
-    private readonly PingTimes _pings;
     private readonly TcpStall? _stall;
     private readonly SourceAddress? _source;
     private RecentFailures? _stalls;
@@ -23,6 +22,9 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
+    private TimeSpan _roundTrip;
+    private TimeSpan? _lastMeasured;
+    private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
     private bool _isHurried;
@@ -34,7 +36,6 @@ internal sealed class TcpLiveness : IDisposable
         _options = options;
         _time = time;
         _idleTimeout = options.GetIdleTimeout(peer.IdleTimeout);
-        _pings = new PingTimes(_idleTimeout, time);
         if (_idleTimeout != Timeout.InfiniteTimeSpan)
         {
             _stall = new TcpStall(_idleTimeout);
@@ -42,7 +43,7 @@ internal sealed class TcpLiveness : IDisposable
             Watch = new PeerWatch(_idleTimeout, time)
             {
                 CanWait = true,
-                Ping = canRest ? SendPing : null,
+                Ping = canRest ? sender.SendPing : null,
                 RestChanged = canRest ? () => _timer?.Set(TimeSpan.Zero) : null,
             };
         }
@@ -74,7 +75,16 @@ internal sealed class TcpLiveness : IDisposable
         Watch?.OnHeard();
     }
 
-    public void OnPong() => _pings.OnPong();
+    public void OnPong()
+    {
+        if (_awaitsPong)
+        {
+            // One slow answer may be due to a pause.
+            var measured = _time.GetElapsedTime(_lastPing);
+            _roundTrip = Min(measured, _lastMeasured ?? measured);
+            (_lastMeasured, _awaitsPong) = (measured, false);
+        }
+    }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
     public void Start(Action onTimer)
@@ -127,7 +137,7 @@ internal sealed class TcpLiveness : IDisposable
         ExcusePause();
         NoticeChangedRoute();
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _pings.RoundTrip)) is not { } nextCheck)
+        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _roundTrip)) is not { } nextCheck)
         {
             return Watch!.DescribeLoss(_carrier.RemoteEndPoint);
         }
@@ -135,8 +145,8 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(Watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            _lastPing = _time.GetTimestamp();
-            SendPing();
+            (_lastPing, _awaitsPong) = (_time.GetTimestamp(), true);
+            _sender.SendPing();
         }
         else
         {
@@ -169,12 +179,6 @@ internal sealed class TcpLiveness : IDisposable
     public void FireSoon() => _timer?.Set(LivenessTimer.RetryDelay);
 
     public void Dispose() => _timer?.Dispose();
-
-    private void SendPing()
-    {
-        _pings.OnPing();
-        _sender.SendPing();
-    }
 
     // The kernel doubles the time between retransmissions, so calls would go on long after the network is back.
     private void HurryRetransmissions(bool isHurried)

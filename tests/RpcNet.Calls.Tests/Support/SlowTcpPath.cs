@@ -3,15 +3,15 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 
-namespace RpcNet.Transports.Tests.Tcp;
+namespace RpcNet.Calls.Tests.Support;
 
 /// <summary>Relays one TCP connection, and delays its data in both directions.</summary>
 internal sealed class SlowTcpPath : IAsyncDisposable
 {
     private readonly TcpListener _front = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stop = new();
-    private readonly TimeSpan _eachWay;
     private readonly Task _relaying;
+    private TimeSpan _eachWay;
 
     public SlowTcpPath(IPEndPoint target, TimeSpan eachWay)
     {
@@ -21,6 +21,8 @@ internal sealed class SlowTcpPath : IAsyncDisposable
     }
 
     public IPEndPoint EndPoint => (IPEndPoint)_front.LocalEndpoint;
+
+    public void EndDelay() => _eachWay = TimeSpan.Zero;
 
     public async ValueTask DisposeAsync()
     {
