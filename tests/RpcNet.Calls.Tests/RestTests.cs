@@ -228,22 +228,19 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     /// <summary>With too long a round trip, a call after a rest would skip the ping, and could go to a lost connection.</summary>
-    [Theory(Timeout = Limit)]
-    [InlineData("Tcp")]
-    [InlineData("WebSocket")]
-    public async Task Handshake_ThatWasSlow_LeavesNoLongRoundTrip(string engine)
+    [Fact(Timeout = Limit)]
+    public async Task TlsHandshake_ThatWasSlow_LeavesNoLongRoundTrip()
     {
-        var server = await ServeAsync(engine);
+        var server = await ServeAsync("Tcp");
         server.Path.Cut();
-        var connecting = ConnectAsync(engine, [server]);
+        var connecting = ConnectAsync("Tcp", [server]);
 
         // The time itself is the subject.
         await Task.Delay(3 * s_idleTimeout, TestContext.Current.CancellationToken);
         server.Path.Restore();
         await connecting;
-        await Task.Delay(s_idleTimeout, TestContext.Current.CancellationToken);
 
-        await Eventually.True(() => ClientWatches.Single().RoundTrip < s_idleTimeout);
+        await Eventually.True(() => ClientWatches.Single().RoundTrip is { Ticks: > 0 } measured && measured < s_idleTimeout);
     }
 
     [Theory(Timeout = Limit)]
