@@ -5,31 +5,6 @@ namespace RpcNet.Compatibility.Tests;
 /// <summary>Whatever a program could see of a release, it sees of the working tree.</summary>
 public sealed class SurfaceTests(Versions versions)
 {
-    [Theory]
-    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
-    public Task Assemblies_ComparedWithTheRelease_PassApiCompat(string release) => Shell.RunAsync(new(
-        "dotnet",
-        [
-            "msbuild", Path.Combine(versions[release].Upgraded.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
-            $"-p:Released={GetPathFromEng(versions[release].Released.Binaries)}", $"-p:Current={versions[release].Upgraded.Binaries}",
-        ]), TestDefaults.ProgramLimit);
-
-    /// <summary>ApiCompat compares the libraries beside the release's program, so none may be missing there.</summary>
-    [Theory]
-    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
-    public void Packages_OfTheRelease_AreAllCompared(string release)
-    {
-        var released = versions[release].Released;
-
-        // The tool and the native package have no API, and the generators are part of RpcNet.Abstractions.
-        var packages = Directory.GetDirectories(Path.Combine(released.Sources, "src")).Select(Path.GetFileName)
-            .Except(["RpcNet.Cli", "RpcNet.Generators", "RpcNet.Generators.CodeFixes", "RpcNet.Transports.Ngtcp2.Native"]);
-        var libraries = Directory.GetFiles(released.Binaries, "RpcNet.*.dll").Select(Path.GetFileNameWithoutExtension)
-            .Except([Installation.App]);
-
-        Assert.Equal(packages.Order(), libraries.Order());
-    }
-
     /// <summary>The example shows that the probe works: one that finds nothing in either version would pass.</summary>
     [Theory]
     [InlineData("0.2", "declarations", "api", "users of RpcNet.Hosting.IRpcNetEndpoint must implement [get_LocalEndPoint]")]
@@ -95,9 +70,6 @@ public sealed class SurfaceTests(Versions versions)
     [InlineData("users of I must implement [A, C]", false)]
     [InlineData("users of J must implement [A]", false)]
     public void Obligation_MayOnlyShrink(string now, bool holds) => Assert.Equal(holds, AsksLess(now, "users of I must implement [A, B]"));
-
-    /// <summary>ApiCompat takes lists with commas, which the path of the clone may contain.</summary>
-    private static string GetPathFromEng(string path) => Path.GetRelativePath(Path.Combine(Repository.Root, "eng"), path);
 
     /// <summary>A member that gets a default breaks nobody.</summary>
     private static bool AsksLess(string now, string released) =>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
-using RpcNet.Compatibility.Tests.Version01.Support;
 
 namespace RpcNet.Compatibility.Tests.Unloading;
 

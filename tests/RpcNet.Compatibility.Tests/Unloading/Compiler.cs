@@ -3,9 +3,8 @@ using System.Runtime.Loader;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using RpcNet.Generators;
-using RpcNet.Generators.Compatibility;
 
-namespace RpcNet.Compatibility.Tests.Version01.Support;
+namespace RpcNet.Compatibility.Tests.Unloading;
 
 /// <summary>Compiles a user's sources with the current libraries and generators.</summary>
 internal static class Compiler
@@ -35,7 +34,7 @@ internal static class Compiler
                 .Select(static f => CSharpSyntaxTree.ParseText(f.Text, path: f.Path)),
             References,
             new(kind, nullableContextOptions: NullableContextOptions.Enable));
-        CSharpGeneratorDriver.Create(new ContractGenerator(), new MovedTypesGenerator(), (IIncrementalGenerator)Activator.CreateInstance(PolyTypeGenerator)!)
+        CSharpGeneratorDriver.Create(new ContractGenerator(), (IIncrementalGenerator)Activator.CreateInstance(PolyTypeGenerator)!)
             .RunGeneratorsAndUpdateCompilation(compilation, out var generated, out var diagnostics);
         Assert.Empty(diagnostics);
         return generated;
