@@ -7,8 +7,8 @@ usage() {
   cat <<'EOF'
 usage: ./run-tests.sh [TIER ...] [--resume] [--no-setup] [--no-build] [PROJECT ...]
 
-  TIER         --everyday, --system, --release, --sweep or --soak; the default is the first three, as in CI
-  --all        the sweep and the soaks, which together have every test (hours, not minutes)
+  TIER         --everyday, --ci or --nightly; the default is the first two, as in CI. --nightly also repeats the other tiers with all
+               seeds, and takes hours.
   --resume     skip the parts that have passed with the same files, and count their results
   --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, a browser, and ShellCheck
   --no-build   run what was built last
@@ -23,8 +23,7 @@ setup=1 build=1 resume=0
 tiers=() projects=()
 for argument in "$@"; do
   case $argument in
-    --all) tiers+=(sweep soak) ;;
-    --everyday | --system | --release | --sweep | --soak) tiers+=("${argument#--}") ;;
+    --everyday | --ci | --nightly) tiers+=("${argument#--}") ;;
     --resume) resume=1 ;;
     --no-setup) setup=0 ;;
     --no-build) build=0 ;;
@@ -34,19 +33,17 @@ for argument in "$@"; do
   esac
 done
 
-if ((${#tiers[@]} == 0)); then
-  if [[ ${RPCNET_TESTS-} == all ]]; then tiers=(sweep soak); else tiers=(everyday system release); fi
-fi
+((${#tiers[@]})) || tiers=(everyday ci)
 has_tier() { [[ " ${tiers[*]} " == *" $1 "* ]]; }
 
-# The scripts in eng/setup then also get what only the sweep needs.
-! has_tier sweep || export RPCNET_TESTS=all
+# The scripts in eng/setup then also get what only the nightly tests need.
+! has_tier nightly || export RPCNET_TESTS=all
 
 configuration=Release
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # Short processes end before profile-guided compilation pays off. Neither does optimizing a method after only 30 calls (the value is
 # hexadecimal). The JIT compiler also saves time if it needn't map each page of code twice.
-has_tier sweep || has_tier soak || export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0
+has_tier nightly || export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0
 logs=artifacts/test-logs
 mkdir -p "$logs"
 scratch=$(mktemp -d) || exit 1
@@ -83,14 +80,14 @@ if ((setup)); then
   prepare native "the tests that need the system's QUIC library"
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
-  if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests || wanted RpcNet.EndToEnd.Tests ||
-    wanted RpcNet.Shop.Tests; then
+  if wanted RpcNet.Cluster.Tests || wanted RpcNet.Compatibility.Tests || wanted RpcNet.Deployment.Tests ||
+    wanted RpcNet.Samples.Tests; then
     prepare stores "the tests with PostgreSQL or Kubernetes"
   fi
   ! wanted RpcNet.AspNetCore.Tests || prepare proxies "the tests with nginx and tinyproxy"
   prepare lint "the check of new shell scripts"
-  ! has_tier sweep || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
-  ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
+  ! has_tier nightly || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
+  ! wanted RpcNet.AspNetCore.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
   end_phase setup
 fi
 
@@ -112,24 +109,22 @@ trap stop INT TERM
 compile() {
   # One compiler process for all projects halves the build; it is ended below.
   dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
-  if has_tier sweep; then
+  if has_tier nightly; then
     # The benchmarks use internal types, so a change can break them without breaking a test.
     dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
   fi
 }
 
-# Builds what the release tier needs. Its tests find the programs up to date, or say why they can't be built.
-build_for_release() {
-  local release
-  for release in 0.2 0.3 0.4 0.5; do
-    ! wanted RpcNet.Compatibility.Tests || nice -n 19 ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration
-  done
-  ! wanted RpcNet.Hosts.Tests || nice -n 19 ./eng/build-release.sh 0.5 RpcNet.Hosts.Node $configuration
-  : >"$scratch/built-releases"
-  ! wanted RpcNet.EndToEnd.Tests || nice -n 19 dotnet publish tests/assets/RpcNet.Aot.Hosted --no-restore \
-    -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true
+# Builds the programs of the last release, and the Native AOT program. Their tests find them up to date, or say why they can't be built.
+build_programs() {
+  ! wanted RpcNet.Compatibility.Tests || nice -n 19 ./eng/build-release.sh 0.6 RpcNet.Compatibility.App $configuration
+  if wanted RpcNet.Deployment.Tests; then
+    nice -n 19 ./eng/build-release.sh 0.6 RpcNet.Hosts.Node $configuration
+    nice -n 19 dotnet publish tests/assets/RpcNet.Aot.Hosted --no-restore \
+      -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true
+  fi
   dotnet build-server shutdown --vbcscompiler
-  : >"$scratch/built-all"
+  : >"$scratch/built-programs"
 }
 
 # It asks nothing, and waits for downloads.
@@ -176,37 +171,39 @@ run_dotnet_test() {
 
 # Runs the tier $1 in two lanes, because more would take the time that the tests' timeouts count on.
 run_tier() {
-  local clusters=() waiting=() long=() short=() folder job lane
+  local clusters=() waiting=() long=() late=() short=() folder job lane
   for folder in tests/*.Tests; do
     wanted "${folder#*/}" || continue
     for job in $(list_jobs "$1" "${folder#*/}"); do
       case $job in
-        # It runs while the Native AOT program is still being built.
-        release/*.Hosts.*) read -ra clusters <<<"$job ${clusters[*]-}" ;;
-        *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$job") ;;
-        *.Interop.* | *.Samples.* | *.Transports.*) waiting+=("$job") ;;
-        *.Calls.* | *.Compatibility.* | *.Coordination.* | *.Doors.*) long+=("$job") ;;
+        # They run while build_programs is still at work.
+        *.AI.* | *.Samples.*) read -ra clusters <<<"$job ${clusters[*]-}" ;;
+        *.Deployment.*) clusters+=("$job") ;;
+        *.Transports.*) waiting+=("$job") ;;
+        *.AspNetCore.* | *.Cluster.* | *.Hosting.*) long+=("$job") ;;
+        *.Architecture.* | *.Compatibility.*) late+=("$job") ;;
         *) short+=("$job") ;;
       esac
     done
   done
 
-  # Only one lane starts clusters of processes, while the other one runs tests that mostly wait. The chaos tests and the soaks get the
-  # machine to themselves. Short jobs come last, so that the lanes end together.
-  if [[ $1 == sweep || $1 == soak ]]; then
+  # Only one lane starts clusters of processes, while the other one runs tests that mostly wait. In the nightly tier, these clusters get
+  # the machine to themselves. Short jobs come last, so that the lanes end together.
+  if [[ $1 == nightly ]]; then
     run_lane ${clusters[*]-} &
     end_lanes $!
   fi
-  run_lane ${clusters[*]-} ${long[*]-} ${short[*]-} &
+  local shared="${long[*]-} ${late[*]-} ${short[*]-}"
+  run_lane ${clusters[*]-} $shared &
   lane=$!
-  run_lane ${waiting[*]-} ${long[*]-} ${short[*]-} &
+  run_lane ${waiting[*]-} $shared &
   end_lanes $lane $!
-  for job in ${clusters[*]-} ${waiting[*]-} ${long[*]-} ${short[*]-}; do report "$job"; done
+  for job in ${clusters[*]-} ${waiting[*]-} $shared; do report "$job"; done
 }
 
 # This work has the lowest priority, so it uses the time in which tests wait.
 {
-  ! has_tier release || build_for_release >"$logs/build-for-release.log" 2>&1
+  ! has_tier ci || build_programs >"$logs/build-programs.log" 2>&1
   ! wanted lint || nice -n 19 ./eng/lint.sh >"$logs/lint.log" 2>&1
   echo $? >"$logs/lint.code"
 } </dev/null &

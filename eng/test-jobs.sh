@@ -1,19 +1,18 @@
 # shellcheck shell=bash
-# Runs and reports the jobs of run-tests.sh. A job is one tier of one project, or a part of that: "sweep/RpcNet.Calls.Tests-2of4".
+# Runs and reports the jobs of run-tests.sh. A job is one tier of one project, or a part of that: "nightly/RpcNet.Cluster.Tests-2of5".
 : "${logs:?}" "${scratch:?}" "${configuration:?}" "${resume:?}" "${state?}"
 
 passed=0 failed=0 skipped=0
 
-# Prints the jobs of the tier $1 in the project $2. A part of the sweep should take at most 45 minutes on two cores.
+# Prints the jobs of the tier $1 in the project $2. A nightly part should take at most 45 minutes on two cores.
 list_jobs() {
   local parts=1 part
   case $1/$2 in
-    sweep/RpcNet.Calls.Tests) parts=6 ;;
-    sweep/RpcNet.Cluster.Tests) parts=4 ;;
-    sweep/RpcNet.EndToEnd.Tests | sweep/RpcNet.Hosts.Tests | sweep/RpcNet.Transports.Tests) parts=2 ;;
-    # Few projects have these tiers, and starting a project takes seconds.
-    release/*) grep -rqE --include='*.cs' 'Tier\.Release' "tests/$2" || return 0 ;;
-    soak/*) grep -rqE --include='*.cs' 'Tier\.Soak|\[SoakIn' "tests/$2" || return 0 ;;
+    ci/RpcNet.Hosting.Tests) parts=2 ;;
+    nightly/RpcNet.Hosting.Tests) parts=7 ;;
+    nightly/RpcNet.Cluster.Tests) parts=5 ;;
+    nightly/RpcNet.Deployment.Tests) parts=4 ;;
+    nightly/RpcNet.Transports.Tests) parts=3 ;;
   esac
   if ((parts == 1)); then
     echo "$1/$2"
@@ -30,7 +29,7 @@ run_command() {
     return
   fi
 
-  case $job in sweep/* | soak/*) limit=14400 ;; esac
+  [[ $job != nightly/* ]] || limit=14400
   rm -f "$logs/$job.passed"
   timeout --foreground --kill-after=20 $limit "${@:2}" </dev/null >"$logs/$job.log" 2>&1
   code=$?
@@ -41,6 +40,8 @@ run_command() {
 run_job() {
   local project=${1#*/}
   local -x RPCNET_TESTS=${1%/*} RPCNET_PART=
+  # The nightly run repeats the other tiers, with more seeds and rows.
+  [[ $RPCNET_TESTS != nightly ]] || RPCNET_TESTS=all
   if [[ $project =~ (.*)-([0-9]+)of([0-9]+)$ ]]; then
     project=${BASH_REMATCH[1]} RPCNET_PART=${BASH_REMATCH[2]}/${BASH_REMATCH[3]}
   fi
@@ -50,15 +51,13 @@ run_job() {
   run_command "$1" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor -result-xml "$logs/$1.xml"
 }
 
-# Waits until build_for_release has built what the job $1 needs.
+# Waits for build_programs if the job $1 needs its programs, or builds from the same projects.
 wait_for_build() {
-  local mark
   case $1 in
-    release/*.Compatibility.* | release/*.Hosts.*) mark=built-releases ;;
-    release/*) mark=built-all ;;
-    *) return ;;
+    ci/*.Architecture.* | ci/*.Compatibility.* | ci/*.Deployment.*)
+      while [[ -d $scratch && ! -f $scratch/built-programs ]]; do sleep 1; done
+      ;;
   esac
-  while [[ -d $scratch && ! -f $scratch/$mark ]]; do sleep 1; done
 }
 
 # Runs those of the jobs that no other lane has taken.

@@ -40,7 +40,7 @@ jobs:
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
-      - run: ./run-tests.sh --all ${{ matrix.project }}
+      - run: ./run-tests.sh --nightly ${{ matrix.project }}
         env:
           RPCNET_INSTALL: 'yes'
       - uses: actions/upload-artifact@v4

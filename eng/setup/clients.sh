@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Fetches the clients with which tests call the gRPC gateway and the HTTP endpoints into artifacts/clients: @grpc/grpc-js and
-# openapi-typescript from npm, and for the sweep grpcurl and grpcio from conda-forge. Needs npm and micromamba, but no root. Does nothing
+# openapi-typescript from npm, and for the nightly run grpcurl and grpcio from conda-forge. Needs npm and micromamba, but no root. Does nothing
 # when all are there. If one can't be had, the exit code is 1, and its tests are skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

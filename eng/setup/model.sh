@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fetches the model servers of the sweep from conda-forge into artifacts/model-servers: llama.cpp and Ollama, about 1 GB. Needs
+# Fetches the model servers of the nightly run from conda-forge into artifacts/model-servers: llama.cpp and Ollama, about 1 GB. Needs
 # micromamba but no root. Does nothing when both are there. If one can't be had, the exit code is 1, and its tests are skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gets the servers in which the tests keep leases: PostgreSQL, and in the sweep the API server of Kubernetes with etcd. Safe to run again and
+# Gets the servers in which the tests keep leases: PostgreSQL, and in the nightly run the API server of Kubernetes with etcd. Safe to run again and
 # again. PostgreSQL's package is only unpacked, into artifacts/stores, because installing it would start a server for the whole machine.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

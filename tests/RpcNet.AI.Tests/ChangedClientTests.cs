@@ -45,7 +45,7 @@ public sealed class ChangedClientTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(Api.OpenAI)]
     [InlineData(Api.Anthropic)]
     [InlineData(Api.Ollama)]
@@ -56,13 +56,13 @@ public sealed class ChangedClientTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public Task Updates_WithoutRawRepresentation_ShowACut() => new ChangedLibraries()
         .DisableSetter(typeof(ChatResponseUpdate), nameof(ChatResponseUpdate.RawRepresentation))
         .RunAsync($"*.{nameof(CutAnswer_BehindFunctions_Fails)}");
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Updates_OfRenamedTypes_ShowACut()
     {
         if (!ChangedLibraries.AreLoaded)
@@ -77,7 +77,7 @@ public sealed class ChangedClientTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Middleware_WithoutInnerClient_WorksWithAWarning()
     {
         if (!ChangedLibraries.AreLoaded)
@@ -93,7 +93,7 @@ public sealed class ChangedClientTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public Task Error_UnderAnotherKey_FailsTheAnswer() =>
         new ChangedLibraries().ChangeLiteral("Microsoft.Extensions.AI.OpenAI", "Error").RunAsync("*.ResponsesApiTests.*");
 

@@ -8,7 +8,7 @@ using RpcNet.AI.Tests.Support;
 namespace RpcNet.AI.Tests;
 
 /// <summary>The server behind a worker's real client fails.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FailingServerTests
 {
     /// <summary>More than the retry budget would allow to move.</summary>

@@ -5,12 +5,12 @@ using RpcNet.AI.Tests.Support;
 
 namespace RpcNet.AI.Tests;
 
-/// <summary>The main cases with llama.cpp and Ollama, in the sweep.</summary>
+/// <summary>The main cases with llama.cpp and Ollama, in the nightly run.</summary>
 /// <remarks>
 /// Tested with build 9222 of llama.cpp and Ollama 0.24. Ollama continues a text if the model's template leaves the last message open. Its
 /// OpenAI API ignores the OpenAI client's MaxOutputTokens, so such answers are repeated.
 /// </remarks>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class RealServerTests
 {
     private const string Whole = $"^{AlphabetModel.Pattern}$";

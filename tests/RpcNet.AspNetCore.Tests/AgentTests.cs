@@ -8,7 +8,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RpcNet.AspNetCore.Tests;
 
 /// <summary>How the page shows and calls agents.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class AgentTests(Browser browser)
 {
     [Fact(Timeout = 120_000)]
@@ -45,7 +45,7 @@ public sealed class AgentTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Page_With2000Agents_ShowsTheFirstAndFindsTheOthers()
     {
         var admin = new FakeAdmin();

@@ -17,7 +17,7 @@ public interface IPayments
 }
 
 /// <summary>The page's console sends what was typed, and shows what was answered.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ConsoleTests(Browser browser)
 {
     private const string Id = "9007199254740993";

@@ -15,7 +15,7 @@ public interface IAccount
 }
 
 /// <summary>A real browser tries every way to send a POST from a page to the shop.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CrossSiteTests(Browser browser)
 {
     private const string EveryWay = """
@@ -54,7 +54,7 @@ public sealed class CrossSiteTests(Browser browser)
 
     [Theory(Timeout = 120_000)]
     [InlineData("blog.shop.test", "www.shop.test")]
-    [TierData(Tier.Sweep, "other.test", "www.shop.test")]
+    [TierData(Tier.Nightly, "other.test", "www.shop.test")]
     [InlineData("127.0.0.1", "localhost")]
     public async Task AnotherSite_CannotCall(string page, string shop)
     {

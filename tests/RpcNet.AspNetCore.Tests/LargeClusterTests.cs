@@ -14,7 +14,7 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
     private readonly FakeAdmin _admin = new();
 
     [Fact(Timeout = 120_000)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Page_With500Members_KeepsUpAndPatchesOnlyWhatHasChanged()
     {
         await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));

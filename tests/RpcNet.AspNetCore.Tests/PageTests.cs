@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RpcNet.AspNetCore.Tests;
 
 /// <summary>The page in a real browser, against a running cluster.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PageTests(Browser browser)
 {
     [Fact(Timeout = 120_000)]
@@ -53,7 +53,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Workers_AllDrained_WarnsFirst_AndThenShowsThatCallsFail()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -11,14 +11,14 @@ namespace RpcNet.AspNetCore.Tests;
 /// <summary>
 /// The page fits into windows of all sizes, light and dark. RPCNET_UPDATE_FILES=1 writes the documentation's pictures.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PicturesTests(Browser browser)
 {
     private const int Interval = 3;
 
     [Theory(Timeout = 120_000)]
-    [TierData(Tier.Sweep, "light", 1360, 860, ColorScheme.Light)]
-    [TierData(Tier.Sweep, "dark", 1360, 860, ColorScheme.Dark)]
+    [TierData(Tier.Nightly, "light", 1360, 860, ColorScheme.Light)]
+    [TierData(Tier.Nightly, "dark", 1360, 860, ColorScheme.Dark)]
     [InlineData("phone", 390, 780, ColorScheme.Light)]
     public async Task Page_OfACluster_FitsIntoItsWindow(string name, int width, int height, ColorScheme colors)
     {

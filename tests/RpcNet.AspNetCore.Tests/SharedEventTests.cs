@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RpcNet.AspNetCore.Tests;
 
 /// <summary>Ann raises an event, and Bob's Blazor page or hub reloads his account in her flow.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
 {
     private const string App = "RpcNet.Blazor.App";

@@ -7,7 +7,7 @@ using RpcNet.Testing;
 namespace RpcNet.Aspire.Tests;
 
 /// <summary>The app host's contract fits the admin service of a member.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MemberAdminTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

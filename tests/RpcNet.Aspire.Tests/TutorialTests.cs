@@ -4,7 +4,7 @@ using Aspire.Hosting.ApplicationModel;
 namespace RpcNet.Aspire.Tests;
 
 /// <summary>samples/ClusterTutorial.AppHost, as "dotnet run" starts it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class TutorialTests
 {
     private const string Completed = "completed by worker: ";
@@ -33,7 +33,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Run_BesideAnotherWithMoreReplicas_HasItsOwnCluster()
     {
         await using var first = await RunningApp.StartTutorialAsync(LeaveClientStopped);

@@ -15,7 +15,7 @@ namespace RpcNet.Calls.Tests;
 /// <summary>A deadline doesn't need the thread pool, whatever the call is waiting for.</summary>
 [CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
 [Collection(nameof(BlockedPoolTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BlockedPoolTests : IAsyncDisposable
 {
     private static readonly RpcCallOptions Brief = new() { Timeout = TimeSpan.FromSeconds(1), WaitForReady = true };

@@ -138,7 +138,7 @@ public abstract partial class CallSuite
 
     [Theory(Timeout = 30 * Limit)]
     [Turn(65)]
-    [SoakIn(
+    [NightlyIn(
         typeof(Matrix.InMemoryByAddress),
         typeof(Matrix.Ngtcp2ByAddress),
         typeof(Matrix.TcpByAddress),

@@ -38,7 +38,7 @@ public abstract class LossyCalls(bool isServerLossy) : Ngtcp2Calls(TargetKind.Ad
     private int _transports;
 
     /// <summary>In CI, each case meets one of the two sides.</summary>
-    internal override Tier ChooseTier(int turn) => int.IsEvenInteger(turn) == isServerLossy ? Tier.System : Tier.Sweep;
+    internal override Tier ChooseTier(int turn) => int.IsEvenInteger(turn) == isServerLossy ? Tier.CI : Tier.Nightly;
 
     protected override ITransport CreateTransport()
     {

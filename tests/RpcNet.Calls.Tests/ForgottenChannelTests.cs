@@ -57,7 +57,7 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
         var servers = await Task.WhenAll(
             from engine in engines
             from target in Enum.GetValues<TargetKind>()
-            where TestRun.IsSweep || engine == _memory || target == TargetKind.Address
+            where TestRun.IsNightly || engine == _memory || target == TargetKind.Address
             select UseAndForgetAsync(engine, target));
         await CollectUntilAsync(
             () => servers.All(static s => s.Server.Connections == 0),

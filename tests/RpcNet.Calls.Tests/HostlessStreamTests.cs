@@ -24,7 +24,7 @@ public interface IFeeds
 }
 
 /// <summary>Many open streams at servers without a host, whose listeners have the default options.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class HostlessStreamTests : IAsyncDisposable
 {
     private const int DefaultLimit = 1024;

@@ -18,10 +18,10 @@ public static class Matrix
     {
         if (Engines.ElementAtOrDefault((turn + (int)target) % Enum.GetValues<TargetKind>().Length) != engine)
         {
-            return Tier.Sweep;
+            return Tier.Nightly;
         }
 
-        return engine == "InMemory" || engine == DefaultEngine ? Tier.Everyday : Tier.System;
+        return engine == "InMemory" || engine == DefaultEngine ? Tier.Everyday : Tier.CI;
     }
 
     public sealed class InMemoryByAddress() : InMemoryCalls(TargetKind.Address);

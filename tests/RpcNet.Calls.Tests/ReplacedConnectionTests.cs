@@ -43,9 +43,9 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     [InlineData("InMemory", RpcMethodKind.ServerStreaming)]
     [InlineData("InMemory", RpcMethodKind.ClientStreaming)]
     [InlineData("InMemory", RpcMethodKind.Bidirectional)]
-    [TierData(Tier.System, "Ngtcp2", RpcMethodKind.ServerStreaming)]
-    [TierData(Tier.System, "Tcp", RpcMethodKind.ClientStreaming)]
-    [TierData(Tier.System, "SystemNetQuic", RpcMethodKind.Bidirectional)]
+    [TierData(Tier.CI, "Ngtcp2", RpcMethodKind.ServerStreaming)]
+    [TierData(Tier.CI, "Tcp", RpcMethodKind.ClientStreaming)]
+    [TierData(Tier.CI, "SystemNetQuic", RpcMethodKind.Bidirectional)]
     public async Task Backlog_OfAClientWithoutRoom_StartsOnlyAsOldStreamsEnd(string engine, RpcMethodKind kind)
     {
         UseEngine(engine);
@@ -68,7 +68,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(true, "this process is short of memory")]
     [InlineData(false, "the server uses about half of its MaxConcurrentCalls or more, or is short of memory")]
     public async Task Stream_BeyondTheDefaultLimit_WaitsWithAWarning(bool isClientFull, string reason)

@@ -17,7 +17,7 @@ using RpcNet.Transports.Tests.WebSockets;
 namespace RpcNet.Calls.Tests;
 
 /// <summary>A connection without calls sends few keep-alives, and that costs no call.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RestTests : IAsyncDisposable
 {
     private const int Limit = 60_000;

@@ -9,7 +9,7 @@ namespace RpcNet.Calls.Tests;
 
 /// <summary>Small writes of several streams leave together, and don't depend on the thread pool for that.</summary>
 [Collection(nameof(BlockedPoolTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SharedPacketTests
 {
     public static MatrixTheoryData<string, string> Endings { get; } = new(["Ngtcp2", "Tcp"], ["nothing", "abort", "dispose", "close"]);

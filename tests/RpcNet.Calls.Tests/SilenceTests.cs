@@ -11,7 +11,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Calls.Tests;
 
 /// <summary>Outages on the real QUIC engines. UDP passes a proxy, and TCP passes a middlebox with the same port number.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SilenceTests : IAsyncLifetime
 {
     private const int Limit = 60_000;

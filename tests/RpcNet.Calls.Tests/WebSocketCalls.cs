@@ -13,7 +13,7 @@ public abstract class WebSocketCalls(HttpProtocols protocols) : TcpCalls(TargetK
     protected override string Engine => "WebSocket";
 
     /// <summary>Above the carrier, this is the TCP engine, so a sample is enough.</summary>
-    internal override Tier ChooseTier(int turn) => (turn + (int)protocols) % 16 == 0 ? Tier.System : Tier.Sweep;
+    internal override Tier ChooseTier(int turn) => (turn + (int)protocols) % 16 == 0 ? Tier.CI : Tier.Nightly;
 
     protected override ITransport CreateTransport() => new WebSocketTransport(protocols);
 

@@ -59,7 +59,7 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
     }
 
     [Fact(Timeout = 60_000)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Watch_WhenAnAgentsMemberStops_ShowsItAbsentAndThenGone()
     {
         await using var front = await ServerHost.StartAsync(static s => s.AddRpcNet().AddCluster());

@@ -4,14 +4,14 @@ using RpcNet.Transports;
 
 namespace RpcNet.Cli.Tests;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ClashesTests
 {
     /// <summary>The second subscription runs against the direction in which its connection was opened.</summary>
     [Theory(Timeout = 60_000)]
     [InlineData("Auto")]
-    [TierData(Tier.Sweep, "Tcp")]
-    [TierData(Tier.Sweep, "SystemNetQuic")]
+    [TierData(Tier.Nightly, "Tcp")]
+    [TierData(Tier.Nightly, "SystemNetQuic")]
     public async Task Members_WithTwoTypesOnOneTopic_ShowsAProblemThatNamesBoth(string engine)
     {
         Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");

@@ -8,7 +8,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Cli.Tests;
 
 /// <summary>The commands against three members on loopback, of which two are workers.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ClusterCommandsTests : IAsyncLifetime
 {
     private readonly Dictionary<string, ServerHost> _members = [];

@@ -60,7 +60,7 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
     {
         Assert.DoesNotContain(Unusual, static value => HostPort.TryParse(value, out _));
         await _tool.CertsAsync("init");
-        var (random, isAll) = (new Random(29), TestRun.IsSweep);
+        var (random, isAll) = (new Random(29), TestRun.IsNightly);
         var places = Program.CreateRoot().Subcommands.SelectMany(c => ListPlaces(c, [c.Name])).ToList();
         Assert.InRange(places.Count, 100, 1000);
         var failures = new List<string>();
@@ -130,7 +130,7 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
     /// <summary>Presses Ctrl+C at the first output or after a moment, since some commands run until then.</summary>
     private sealed class InterruptingWriter : StringWriter
     {
-        private readonly CancellationTokenSource _interrupted = new(TimeSpan.FromSeconds(TestRun.IsSweep ? 0.5 : 0.1));
+        private readonly CancellationTokenSource _interrupted = new(TimeSpan.FromSeconds(TestRun.IsNightly ? 0.5 : 0.1));
 
         public CancellationToken Interrupted => _interrupted.Token;
 

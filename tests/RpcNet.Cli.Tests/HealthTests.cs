@@ -50,7 +50,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Doctor_CheckHangs_GivesUpEarly()
     {
         await using var server = await ServerHost.StartAsync(

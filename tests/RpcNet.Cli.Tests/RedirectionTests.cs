@@ -7,7 +7,7 @@ using RpcNet.Server;
 namespace RpcNet.Cli.Tests;
 
 /// <summary>The tool as a process: what isn't a terminal gets UTF-8, whatever the code page or the locale is.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RedirectionTests
 {
     private const string Text = "Müller, Łódź, 東京, 5 €";

@@ -22,8 +22,8 @@ public sealed class ForwardedCallsTests(Versions versions)
     [Theory]
     [InlineData("0.3", true)]
     [InlineData("0.3", false)]
-    [TierData(Tier.Sweep, "0.4", true)]
-    [TierData(Tier.Sweep, "0.4", false)]
+    [TierData(Tier.Nightly, "0.4", true)]
+    [TierData(Tier.Nightly, "0.4", false)]
     [InlineData("0.5", true)]
     [InlineData("0.5", false)]
     public async Task ForwardedCalls_BetweenAReleaseAndTheWorkingTree_AreAnswered(string version, bool releaseForwards)

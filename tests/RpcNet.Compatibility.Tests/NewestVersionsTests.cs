@@ -5,7 +5,7 @@ using RpcNet.Transports;
 namespace RpcNet.Compatibility.Tests;
 
 /// <summary>The working tree's libraries run on the next .NET, with the newest versions of the packages that they use.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class NewestVersionsTests(Versions versions)
 {
     private const int TcpInsteadOfQuic = 2008;

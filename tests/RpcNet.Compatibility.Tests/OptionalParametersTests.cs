@@ -10,7 +10,7 @@ public sealed class OptionalParametersTests(Versions versions)
     [Theory]
     [InlineData("0.2", "9")]
     [InlineData("0.3", "11")]
-    [TierData(Tier.Sweep, "0.4", "11")]
+    [TierData(Tier.Nightly, "0.4", "11")]
     [InlineData("0.5", "11")]
     public async Task ReleasedServer_WithEitherContract_RunsEachCallOnce(string release, string runs)
     {

@@ -24,7 +24,7 @@ public sealed class PackageVersionsTests(Versions versions)
 
     [Theory]
     [InlineData("VersionSuffix=preview.1", "{0}-preview.1")]
-    [TierData(Tier.Sweep, "Version=9.8.7", "9.8.7")]
+    [TierData(Tier.Nightly, "Version=9.8.7", "9.8.7")]
     public async Task Templates_Packed_UseTheVersionOfTheirPackage(string property, string expected)
     {
         var version = string.Format(expected, Version);

@@ -15,14 +15,14 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
 
     [Theory]
     [InlineData("0.3")]
-    [TierData(Tier.Sweep, "0.4")]
+    [TierData(Tier.Nightly, "0.4")]
     [InlineData("0.5")]
     public Task Job_WithTheQuorum_MovesBetweenTheVersions(string release) => MoveThereAndBackAsync(release, Job, []);
 
     [Theory]
     [InlineData("0.3")]
-    [TierData(Tier.Sweep, "0.4")]
-    [TierData(Tier.Sweep, "0.5")]
+    [TierData(Tier.Nightly, "0.4")]
+    [TierData(Tier.Nightly, "0.5")]
     public async Task Job_InATableThatTheReleaseCreated_MovesBetweenTheVersions(string release)
     {
         var database = await postgres.CreateDatabaseAsync();
@@ -37,10 +37,10 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
     [Theory]
     [InlineData("0.3", Job)]
     [InlineData("0.3", "Nightly_job.2")]
-    [TierData(Tier.Sweep, "0.4", Job)]
-    [TierData(Tier.Sweep, "0.4", "Nightly_job.2")]
-    [TierData(Tier.Sweep, "0.5", Job)]
-    [TierData(Tier.Sweep, "0.5", "Nightly_job.2")]
+    [TierData(Tier.Nightly, "0.4", Job)]
+    [TierData(Tier.Nightly, "0.4", "Nightly_job.2")]
+    [TierData(Tier.Nightly, "0.5", Job)]
+    [TierData(Tier.Nightly, "0.5", "Nightly_job.2")]
     public async Task Job_InALeaseObjectOfTheRelease_MovesBetweenTheVersions(string release, string job)
     {
         await using var server = await LeaseObjectServer.StartAsync();
@@ -49,7 +49,7 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("0.3")]
     [InlineData("0.4")]
     [InlineData("0.5")]

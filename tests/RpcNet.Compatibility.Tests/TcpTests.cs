@@ -11,8 +11,8 @@ public sealed class TcpTests(Versions versions)
     [InlineData("0.2", false)]
     [InlineData("0.3", true)]
     [InlineData("0.3", false)]
-    [TierData(Tier.Sweep, "0.4", true)]
-    [TierData(Tier.Sweep, "0.4", false)]
+    [TierData(Tier.Nightly, "0.4", true)]
+    [TierData(Tier.Nightly, "0.4", false)]
     [InlineData("0.5", true)]
     [InlineData("0.5", false)]
     public async Task Calls_BetweenAReleaseAndTheWorkingTree_AreAnswered(string release, bool releaseCalls)

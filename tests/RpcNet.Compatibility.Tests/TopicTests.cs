@@ -10,10 +10,10 @@ public sealed class TopicTests(Versions versions)
     [Theory]
     [InlineData("0.3", "Auto", false)]
     [InlineData("0.3", "Tcp", true)]
-    [TierData(Tier.Sweep, "0.4", "Auto", false)]
-    [TierData(Tier.Sweep, "0.4", "Tcp", true)]
+    [TierData(Tier.Nightly, "0.4", "Auto", false)]
+    [TierData(Tier.Nightly, "0.4", "Tcp", true)]
     [InlineData("0.5", "Auto", false)]
-    [TierData(Tier.Sweep, "0.5", "Tcp", true)]
+    [TierData(Tier.Nightly, "0.5", "Tcp", true)]
     public async Task MessagesAndInvalidations_BetweenTheVersions_ArriveBothWays(string version, string engine, bool isRebuilt)
     {
         var release = versions[version];

@@ -6,7 +6,7 @@ namespace Doors.Tests;
 
 /// <summary>The caller writes HTTP/2 to a blocking socket, so it can call and cancel while the process has no free thread.</summary>
 [Collection(nameof(OverloadTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class AbandonedCallTests
 {
     private const int Count = 50;
@@ -21,7 +21,7 @@ public sealed class AbandonedCallTests
     private const byte EndHeaders = 4;
     private const byte Cancel = 8;
 
-    public static MatrixTheoryData<Door, string> Calls => TestRun.IsSweep
+    public static MatrixTheoryData<Door, string> Calls => TestRun.IsNightly
         ? new([Door.HttpLocal, Door.HttpForwarded, Door.Gateway, Door.GrpcWeb], ["Ask", "Download", "Upload"])
         : new([Door.HttpForwarded, Door.Gateway], ["Upload"]);
 

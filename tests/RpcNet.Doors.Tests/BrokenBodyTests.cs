@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Doors.Tests;
 
 /// <summary>A body that never ends is its sender's problem, so the web server has no error to log.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BrokenBodyTests
 {
     private const int Length = 900_000;
@@ -86,7 +86,7 @@ public sealed class BrokenBodyTests
     /// <summary>Kestrel keeps its buffers in pinned memory, with a pool for each port.</summary>
     [Theory(Timeout = 120_000)]
     [InlineData("Contract/Ask", "application/json")]
-    [TierData(Tier.Sweep, "Probe/Ask", "application/grpc")]
+    [TierData(Tier.Nightly, "Probe/Ask", "application/grpc")]
     [InlineData("Probe/Upload", "application/grpc")]
     public Task Bodies_ThatAreResetInHttp2_LeaveNeitherErrorsNorBuffers(string path, string type) => CappedProcess.RunAsync(512, async () =>
     {

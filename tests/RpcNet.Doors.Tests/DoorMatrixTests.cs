@@ -233,7 +233,7 @@ public sealed class DoorMatrixTests
     }
 
     [Fact(Timeout = Limit)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Worker_KilledUnderEveryDoor_NoIdempotentCallFails()
     {
         await using var deployment = await new Deployment().StartAsync();

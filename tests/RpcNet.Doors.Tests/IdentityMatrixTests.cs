@@ -32,9 +32,9 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
     [Theory(Timeout = 120_000)]
     [InlineData("cluster", false)]
     [InlineData("agents", false)]
-    [TierData(Tier.System, "cluster", true)]
-    [TierData(Tier.System, "address", false)]
-    [TierData(Tier.System, "director", false)]
+    [TierData(Tier.CI, "cluster", true)]
+    [TierData(Tier.CI, "address", false)]
+    [TierData(Tier.CI, "director", false)]
     public async Task Call_HasTheUserOfItsScope_AndNeverAStrangers(string target, bool usesScopeContext)
     {
         _usesScopeContext = usesScopeContext;

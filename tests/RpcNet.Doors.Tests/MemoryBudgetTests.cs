@@ -34,7 +34,7 @@ public sealed class MemoryBudgetTests
     [InlineData(Door.HttpLocal)]
     [InlineData(Door.HttpForwarded)]
     [InlineData(Door.Gateway)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public async Task Calls_AtAFullBudget_AreRefused_UnlessTheirMethodIsLight(Door door)
     {
         await using var rig = await Rig.StartAsync(door);
@@ -51,7 +51,7 @@ public sealed class MemoryBudgetTests
     [InlineData(Door.HttpLocal)]
     [InlineData(Door.HttpForwarded)]
     [InlineData(Door.Gateway)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public async Task LargeRequests_ToAWaitingHandler_LeaveRoomForSmallOnesOfTheirMethod(Door door)
     {
         await using var rig = await Rig.StartAsync(door);
@@ -150,7 +150,7 @@ public sealed class MemoryBudgetTests
     [InlineData(Door.HttpLocal)]
     [InlineData(Door.HttpForwarded)]
     [InlineData(Door.Gateway)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public async Task LargeResponse_WhenMemoryIsExhausted_FailsClearly(Door door)
     {
         const long Everything = 1L << 50;
@@ -171,7 +171,7 @@ public sealed class MemoryBudgetTests
     [InlineData(Door.HttpLocal)]
     [InlineData(Door.HttpForwarded)]
     [InlineData(Door.Gateway)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public async Task Allocation_ThatFails_FailsOneRequestClearly(Door door)
     {
         await using var rig = await Rig.StartAsync(door);

@@ -29,10 +29,10 @@ public sealed class OutputCacheTests
     [Theory(Timeout = Limit)]
     [InlineData("class")]
     [InlineData("setting")]
-    [TierData(Tier.Sweep, "base class")]
-    [TierData(Tier.Sweep, "registered subclass")]
-    [TierData(Tier.Sweep, "factory")]
-    [TierData(Tier.Sweep, "fallback policy")]
+    [TierData(Tier.Nightly, "base class")]
+    [TierData(Tier.Nightly, "registered subclass")]
+    [TierData(Tier.Nightly, "factory")]
+    [TierData(Tier.Nightly, "fallback policy")]
     public async Task Answer_ForAnApiKey_ReachesNoStranger(string guard)
     {
         await using var site = await CachingSite.StartAsync(AuthorizationTests.Guards[guard]);

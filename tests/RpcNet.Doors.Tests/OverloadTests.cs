@@ -2,7 +2,7 @@ namespace Doors.Tests;
 
 [CollectionDefinition(nameof(OverloadTests), DisableParallelization = true)]
 [Collection(nameof(OverloadTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OverloadTests
 {
     [Fact(Timeout = 180_000)]

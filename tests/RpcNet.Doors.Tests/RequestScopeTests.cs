@@ -7,7 +7,7 @@ public sealed class RequestScopeTests
     [Theory(Timeout = 90_000)]
     [InlineData(Door.HttpForwarded)]
     [InlineData(Door.Gateway)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public async Task FilterOfTheForwardingClient_HasTheScopeOfTheRequest(Door door)
     {
         await using var deployment = await new Deployment

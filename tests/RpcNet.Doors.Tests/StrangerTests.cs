@@ -12,16 +12,16 @@ using RpcNet.Server;
 namespace Doors.Tests;
 
 /// <summary>Strangers get bounded resources, and users are served beside them.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class StrangerTests
 {
     private const int Limit = 120_000;
     private const int Large = 3_000_000;
 
     [Theory(Timeout = Limit)]
-    [TierData(Tier.Sweep, Door.HttpLocal, true)]
+    [TierData(Tier.Nightly, Door.HttpLocal, true)]
     [InlineData(Door.HttpLocal, false)]
-    [TierData(Tier.Sweep, Door.HttpForwarded, true)]
+    [TierData(Tier.Nightly, Door.HttpForwarded, true)]
     [InlineData(Door.GrpcWeb, true)]
     public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
     {
@@ -53,7 +53,7 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded)]
-    [TierData(Tier.Sweep, Door.GrpcWeb)]
+    [TierData(Tier.Nightly, Door.GrpcWeb)]
     public Task WholeBodies_ThatWaitForAWorker_AreRefusedBeyondATotal(Door door) => CappedProcess.RunAsync(512, async () =>
     {
         var waiting = 0;
@@ -243,9 +243,9 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
-    [TierData(Tier.Sweep, Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
-    [TierData(Tier.Sweep, Door.Gateway, RpcMethodKind.ClientStreaming)]
-    [TierData(Tier.Sweep, Door.Gateway, RpcMethodKind.Bidirectional)]
+    [TierData(Tier.Nightly, Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
+    [TierData(Tier.Nightly, Door.Gateway, RpcMethodKind.ClientStreaming)]
+    [TierData(Tier.Nightly, Door.Gateway, RpcMethodKind.Bidirectional)]
     public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
     {
         const int PerConnection = 4;

@@ -4,7 +4,7 @@ using RpcNet.Coordination.Tests.Stores;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>The programs of eng/aot-check.sh publish without a warning, and pass their checks.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class AotTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class AotTests
         ["hosted", "-c", Repository.Configuration, "--no-restore", "-p:BuildProjectReferences=false"]);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("core")]
     [InlineData("tutorial")]
     public Task Program_Published_Works(string program)
@@ -22,7 +22,7 @@ public sealed class AotTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("packages")]
     [InlineData("trimmed")]
     public async Task OptionalPackages_Published_Work(string program)

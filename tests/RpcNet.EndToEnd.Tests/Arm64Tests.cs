@@ -5,7 +5,7 @@ public sealed class Arm64Tests
     private const int CannotRunHere = 77;
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Calls_UnderEmulation_WorkWithThePackagedLibngtcp2()
     {
         Needs.Scripts();

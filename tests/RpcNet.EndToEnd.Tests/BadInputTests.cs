@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>Each mistake gives one message that names the setting, and a non-zero exit where it is fatal.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BadInputTests
 {
     [Fact]

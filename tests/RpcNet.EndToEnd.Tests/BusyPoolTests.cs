@@ -1,18 +1,18 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>A process whose thread pool is blocked keeps its connections.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BusyPoolTests
 {
     public static MatrixTheoryData<string, string> Cases { get; } = new(["Tcp", "Ngtcp2", "SystemNetQuic"], ["server", "client"]);
 
     [Theory]
     [InlineData("Tcp", "server")]
-    [TierData(Tier.Sweep, "Tcp", "client")]
-    [TierData(Tier.Sweep, "Ngtcp2", "server")]
-    [TierData(Tier.Sweep, "Ngtcp2", "client")]
-    [TierData(Tier.Sweep, "SystemNetQuic", "server")]
-    [TierData(Tier.Sweep, "SystemNetQuic", "client")]
+    [TierData(Tier.Nightly, "Tcp", "client")]
+    [TierData(Tier.Nightly, "Ngtcp2", "server")]
+    [TierData(Tier.Nightly, "Ngtcp2", "client")]
+    [TierData(Tier.Nightly, "SystemNetQuic", "server")]
+    [TierData(Tier.Nightly, "SystemNetQuic", "client")]
     public async Task Pool_BlockedForLongerThanTheIdleTimeout_FailsNoCall(string engine, string side)
     {
         // The process must stay audible: it doesn't help here that peers wait for paused ones.
@@ -24,7 +24,7 @@ public sealed class BusyPoolTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Cases))]
     public async Task Pool_BlockedForLongerThanGossipWaits_FailsNoCall(string engine, string side)
     {
@@ -38,7 +38,7 @@ public sealed class BusyPoolTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Handlers_ThatBlockTheirThreads_AllAnswerOverTcp(bool isCluster)

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>Worker processes that die or are replaced under load, over real QUIC; the program itself judges the run.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FailoverTests
 {
     [Theory]
@@ -11,7 +11,7 @@ public sealed class FailoverTests
     public Task Workers_DieOrAreReplacedUnderLoad_EveryPromiseIsKept(string arguments) => RunAsync(arguments);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("kills")]
     [InlineData("kills --workers 3 --rate 150 --seconds 9 --every 3 --writes 0.5 --work 100")]
     [InlineData("kills --writes 1")]

@@ -1,7 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>The sample logs through Serilog, as its configuration says.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LoggingTests
 {
     [Fact]

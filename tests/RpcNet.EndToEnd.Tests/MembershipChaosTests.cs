@@ -4,7 +4,7 @@ namespace RpcNet.EndToEnd.Tests;
 public sealed class MembershipChaosTests
 {
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Kill_ThreeOfNineAtOnce_EachIsFailedOnceByEachSurvivor()
     {
         await using var cluster = new NodeCluster(9, seeds: 2);
@@ -21,7 +21,7 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task RollingRestart_OfAllFive_NobodyEverFails()
     {
         await using var cluster = new NodeCluster(5, seeds: 2);
@@ -45,7 +45,7 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Seed_DeadAtStart_AllJoinWhenItAppears()
     {
         await using var cluster = new NodeCluster(5);
@@ -65,7 +65,7 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Seeds_AllDeadAndBack_TheClusterIsOneAgainAndTakesANewcomer()
     {
         await using var cluster = new NodeCluster(7, seeds: 2);
@@ -88,7 +88,7 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Flood_OfOneRpcConnection_FailsNobodyAndLosesNoGossip()
     {
         await using var cluster = new NodeCluster(5);

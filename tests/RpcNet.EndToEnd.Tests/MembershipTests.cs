@@ -1,7 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>SIGKILL and restarts among five processes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MembershipCrashTests
 {
     [Fact]
@@ -37,7 +37,7 @@ public sealed class MembershipCrashTests
 }
 
 /// <summary>SIGSTOP and SIGCONT among five processes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MembershipPauseTests
 {
     [Fact]
@@ -85,7 +85,7 @@ public sealed class MembershipStarvationTests
     private const string Members = "abcde";
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("")]
     [InlineData("pool")]
     [InlineData("tcp")]

@@ -1,7 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>SIGSTOP for a process with calls in flight. The processes run in Development, where nothing but a failure ends the wait.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PauseTests
 {
     private static readonly string[] s_engines = ["Auto", "Tcp", "Ngtcp2", "SystemNetQuic"];
@@ -16,7 +16,7 @@ public sealed class PauseTests
         PauseAsync("Tcp", isCluster: false, "server", seconds: 4));
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Targets))]
     public Task LongPause_OfEitherSide_FailsNoCall(string engine, bool isCluster)
     {
@@ -24,7 +24,7 @@ public sealed class PauseTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Sides))]
     public async Task Process_KilledWhilePaused_EndsItsCalls(string engine, string side)
     {
@@ -37,7 +37,7 @@ public sealed class PauseTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Sides))]
     public async Task Pause_LongerThanThePauseTimeout_EndsTheCalls(string engine, string side)
     {

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>Follows docs/get-started/production.md to the letter, in a network namespace where its ports are free.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed partial class ProductionPageTests
 {
     [Theory]

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>The README's example in new projects, built from the packages.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class ReadmeTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

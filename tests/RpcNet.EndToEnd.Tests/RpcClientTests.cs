@@ -2,7 +2,7 @@ using RpcNet.Hosting;
 
 namespace RpcNet.EndToEnd.Tests;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RpcClientTests
 {
     /// <summary>A program without a host reaches a server with one line, over a real QUIC engine.</summary>

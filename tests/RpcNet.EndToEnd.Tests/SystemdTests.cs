@@ -10,7 +10,7 @@ namespace RpcNet.EndToEnd.Tests;
 /// The sample as a systemd service of type notify: it recognizes its parent by the name "systemd", which a renamed shell has here,
 /// and talks to a real notification socket.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SystemdTests
 {
     [Fact(Timeout = 120_000)]

@@ -30,7 +30,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task CommandsOfTheSamplesReadme_InFourTerminals_ShareTheTasks()
     {
         Engine.Require();
@@ -54,7 +54,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task DirectorTarget_AgainstTheNarratedDirector_ReachesAWorker()
     {
         Engine.Require();
@@ -74,7 +74,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Worker_StartedBeforeDirector_JoinsWhenItAppears()
     {
         Engine.Require();
@@ -91,7 +91,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Production_WithIssuedIdentities_ServesTheClient()
     {
         Engine.Require();
@@ -118,7 +118,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Worker_Interrupted_LeavesGracefully()
     {
         Engine.Require();
@@ -139,7 +139,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Director_WhileACallRuns_PrintsOneConnectionAndZeroAfterwards()
     {
         Engine.Require();

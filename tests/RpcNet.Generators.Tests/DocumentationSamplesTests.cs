@@ -11,7 +11,7 @@ namespace RpcNet.Generators.Tests;
 /// <c>&lt;!-- given: IOrders orders --&gt;</c>. Code that readers don't need is in a comment that starts with <c>&lt;!-- csharp</c>.
 /// A block below <c>&lt;!-- not compiled: reason --&gt;</c> is left out, and so are the copies of tests and files.
 /// </remarks>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed partial class DocumentationSamplesTests
 {
     private const string Usings = """

@@ -16,7 +16,7 @@ public interface IPrices
 }
 
 /// <summary>What docs/call-services/clients.md says.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RecipeTests
 {
     [Theory(Timeout = 60_000)]

@@ -32,7 +32,7 @@ public sealed partial class TutorialSnippetsTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Tutorial_WorkersAreKilledAndOneReturns_ClientContinues()
     {
         var page = PrintedProgram.WithFreePorts(Page);

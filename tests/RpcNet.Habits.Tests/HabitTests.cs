@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RpcNet.Habits.Tests;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class HabitTests
 {
     private static readonly string[] Releases = ["0.4", "0.5"];
@@ -26,7 +26,7 @@ public sealed class HabitTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Habit_ThatPassesInAnotherColumn_PassesOnMain()
     {
         var others = new List<Column>();

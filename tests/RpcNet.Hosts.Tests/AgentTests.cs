@@ -12,7 +12,7 @@ public sealed class AgentTests
 
     [Theory]
     [InlineData("quic")]
-    [TierData(Tier.Sweep, "tcp")]
+    [TierData(Tier.Nightly, "tcp")]
     public async Task Tasks_TheMemberOfAWorkerBehindNatIsKilled_GoOn(string protocol)
     {
         await Requirements.CheckAsync();

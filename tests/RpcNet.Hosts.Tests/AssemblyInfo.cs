@@ -3,4 +3,4 @@ using Xunit.v3;
 
 // Each test has many processes of its own.
 [assembly: Parallelization(Mode = ParallelMode.None)]
-[assembly: Tier(Tier.System)]
+[assembly: Tier(Tier.CI)]

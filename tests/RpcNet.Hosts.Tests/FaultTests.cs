@@ -18,7 +18,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Partition_WithHostsThatChangeSides_NeverGivesBothSidesTheQuorumAndHeals()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -49,7 +49,7 @@ public sealed class FaultTests
 
     /// <summary>What two of the five send reaches nobody of the other three, who are still heard by them.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Partition_InOneDirection_SeparatesTheSidesAndHeals()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -68,7 +68,7 @@ public sealed class FaultTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("Auto")]
     [InlineData("Tcp")]
     public async Task Host_WhosePacketsAreAllLost_IsRemovedAndComesBack(string engine)
@@ -86,7 +86,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task NameServer_DownForAMinute_HarmsNoCallAndANewPodJoinsWhenItIsBack()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -108,7 +108,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Host_PausedAndContinued_IsBackAndAccusesNobody()
     {
         await using var bed = await TestBed.CreateAsync();

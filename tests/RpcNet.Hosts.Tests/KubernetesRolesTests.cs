@@ -17,7 +17,7 @@ public sealed class KubernetesRolesTests
         .ToDictionary(static spec => $"{spec["secretName"]}");
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task FrontEnd_WhileAllDirectorsAndAWorkerAreReplaced_SeesNoError()
     {
         await using var bed = await TestBed.CreateAsync();

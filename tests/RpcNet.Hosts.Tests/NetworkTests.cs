@@ -6,7 +6,7 @@ namespace RpcNet.Hosts.Tests;
 public sealed class NetworkTests
 {
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(IpVersions.V6)]
     [InlineData(IpVersions.Both)]
     internal async Task Cluster_OverOtherVersionsOfIP_AnswersEveryCall(IpVersions versions)
@@ -19,7 +19,7 @@ public sealed class NetworkTests
 
     /// <summary>The least that IPv6 allows, as in tunnels. Documents of 50 kB travel all the time.</summary>
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(IpVersions.V4)]
     [InlineData(IpVersions.V6)]
     internal async Task Cluster_OnAPathFor1280Bytes_AnswersEveryCall(IpVersions versions)

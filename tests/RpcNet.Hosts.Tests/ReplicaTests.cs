@@ -6,7 +6,7 @@ namespace RpcNet.Hosts.Tests;
 public sealed class ReplicaTests
 {
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Start_OfAllPodsAtOnce_FormsOneCluster()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -22,7 +22,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Scale_From3To12AndBack_NoCallerSeesAnError()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -41,7 +41,7 @@ public sealed class ReplicaTests
 
     /// <summary>"kubectl rollout restart": the last pod first; each keeps its name and gets a new address.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task StatefulSet_RestartedPodByPod_NoCallerSeesAnError()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -59,7 +59,7 @@ public sealed class ReplicaTests
 
     /// <summary>One new pod becomes ready, then one old pod ends, until all are new: maxSurge 1, maxUnavailable 0.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Deployment_ReplacesAllPodsByNewOnes_NoCallerSeesAnError()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -86,7 +86,7 @@ public sealed class ReplicaTests
     /// dead or cut off, nobody can tell but the operator.
     /// </summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task MostPods_LostAndReplaced_TheOperatorRemovesThemAndTheClusterHasItsQuorumAgain()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -117,7 +117,7 @@ public sealed class ReplicaTests
 
     /// <summary>The pod that waits is the only one that can find the others: they know no seed but themselves.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Seed_WhoseAddressChanges_IsLookedUpAgainAndFound()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -133,7 +133,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Address_ReusedByAnotherClusterOfTheSameAuthority_TheClustersStayApart()
     {
         await using var bed = await TestBed.CreateAsync();

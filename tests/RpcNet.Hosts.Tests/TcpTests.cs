@@ -8,7 +8,7 @@ public sealed class TcpTests
     private static readonly Dictionary<string, string> Quiet = new() { ["Load__PerSecond"] = "0" };
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Cluster_WhereUdpIsNotForwarded_AnswersEveryCall()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -20,7 +20,7 @@ public sealed class TcpTests
 
     /// <summary>Calls wait until the old connection is silent (2.5 s), and then until TCP has connected. Those that can't move expire.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Cluster_ThatLosesUdpUnderLoad_GoesOnByTcp()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -44,7 +44,7 @@ public sealed class TcpTests
 
     /// <summary>Two of the five reach the other three only by TCP.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Cluster_WhereSomeReachEachOtherOnlyByTcp_HasOneViewAndUsesQuicLater()
     {
         await using var bed = await TestBed.CreateAsync();
@@ -64,7 +64,7 @@ public sealed class TcpTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task FirstCall_WhereUdpIsNotForwarded_TakesLittleLongerThanElsewhere()
     {
         await using var bed = await TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses);

@@ -9,7 +9,7 @@ public sealed class TrafficTests
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(40);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(2, 2_000)]
     [InlineData(5, 2_000)]
     [InlineData(9, 2_000)]

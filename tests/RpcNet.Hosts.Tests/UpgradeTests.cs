@@ -3,7 +3,7 @@ using RpcNet.Hosts.Tests.Bed;
 namespace RpcNet.Hosts.Tests;
 
 /// <summary>A rolling upgrade, and the way back, while every pod calls the others.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class UpgradeTests
 {
     /// <summary>The next version of the application comes with other settings, as it does in practice.</summary>
@@ -16,7 +16,7 @@ public sealed class UpgradeTests
 
     /// <summary>With the profile Wan, new pods need a minute until they count toward the quorum.</summary>
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("0.1")]
     [InlineData("0.2")]
     [InlineData("0.3")]
@@ -33,10 +33,10 @@ public sealed class UpgradeTests
 
     /// <summary>Since 0.4, calls outlast a pause, and idempotent calls outlast an outage.</summary>
     [Theory]
-    [TierData(Tier.Sweep, "0.4", "Auto")]
-    [TierData(Tier.Sweep, "0.4", "Tcp")]
+    [TierData(Tier.Nightly, "0.4", "Auto")]
+    [TierData(Tier.Nightly, "0.4", "Tcp")]
     [InlineData("0.5", "Auto")]
-    [TierData(Tier.Sweep, "0.5", "Tcp")]
+    [TierData(Tier.Nightly, "0.5", "Tcp")]
     public async Task Pods_OfThisVersionAndARelease_GetThroughPausesAndAnOutage(string release, string engine)
     {
         // The time itself is the subject: it's above the idle timeout.

@@ -8,7 +8,7 @@ public sealed class SampleTests(Sample sample)
     private const string Question = "What happens when a worker fails?";
 
     [Fact(Timeout = 120_000)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Answer_WhoseWorkerIsKilled_IsTheSame()
     {
         var expected = await sample.AskAsync(Question).ToListAsync();

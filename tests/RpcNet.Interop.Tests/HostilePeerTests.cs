@@ -15,7 +15,7 @@ public sealed class HostilePeerTests(CertificateFiles files) : IClassFixture<Cer
     private const string Alpn = "rpcnet-hostile/1";
     private const long MemoryLimit = 256 << 20;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-    private static readonly int s_scale = TestRun.IsSweep ? 20 : 1;
+    private static readonly int s_scale = TestRun.IsNightly ? 20 : 1;
 
     // Which transport error of the ngtcp2 engine ends the connection (RFC 9000 section 20.1); empty where the attack may be borne.
     // What msquic bears and what it does not is its own affair.

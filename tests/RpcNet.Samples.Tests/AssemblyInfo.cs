@@ -1,1 +1,1 @@
-[assembly: Tier(Tier.System)]
+[assembly: Tier(Tier.CI)]

@@ -18,7 +18,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Tier(Tier.Soak)]
+    [Tier(Tier.Nightly)]
     public async Task Fuzzer_RunShortly_FindsNothing()
     {
         Needs.Scripts();

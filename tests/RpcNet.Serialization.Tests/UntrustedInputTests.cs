@@ -103,11 +103,11 @@ public sealed class UntrustedInputTests
 
     /// <summary>Any input results in a value or an <see cref="RpcSerializationException"/>.</summary>
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Codecs))]
     public void Message_Mutated_IsReadOrRefused(string codec)
     {
-        var rounds = TestRun.IsSweep ? 1_000_000 : 20_000;
+        var rounds = TestRun.IsNightly ? 1_000_000 : 20_000;
         var random = new Random(31);
         var serializer = Of(codec);
         var buffer = new ArrayBufferWriter<byte>();

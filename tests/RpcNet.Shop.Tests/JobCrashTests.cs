@@ -16,9 +16,9 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
 
     [Theory]
     [InlineData("Sqlite", true)]
-    [TierData(Tier.Sweep, "Sqlite", false)]
-    [TierData(Tier.Sweep, "PostgreSql", true)]
-    [TierData(Tier.Sweep, "PostgreSql", false)]
+    [TierData(Tier.Nightly, "Sqlite", false)]
+    [TierData(Tier.Nightly, "PostgreSql", true)]
+    [TierData(Tier.Nightly, "PostgreSql", false)]
     public async Task Job_LosesItsFrontEndAndThenItsWorker_IsDoneOnce(string store, bool kill)
     {
         await UseStoreAsync(store);
@@ -34,7 +34,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Job_LosesItsFrontEndAfterItsEffect_IsDoneOnce()
     {
         var endless = await StartEndlessJobAsync();
@@ -56,7 +56,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Job_LosesSeveralFrontEndsBeforeAnyWorkerStarts_IsDoneOnce()
     {
         using var first = await StartFrontEndAsync();
@@ -76,7 +76,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Job_MissesARetryWhileNoFrontEndRuns_IsDoneOnce()
     {
         using var first = await StartFrontEndAsync();
@@ -101,7 +101,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task RecoveredJob_KeepsFailing_IsRetriedAndThenAbandoned()
     {
         using var first = await StartFrontEndAsync();
@@ -117,7 +117,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Job_OnPostgreSql_MovesToTheOtherFrontEnd(bool kill)
@@ -139,7 +139,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Requests_SentToTwoFrontEndsAtOnce_StoreOneJobEach()
     {
         await UseStoreAsync("PostgreSql");
@@ -155,7 +155,7 @@ public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer pos
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Job_FindsAllSlotsInUse_RunsOnTheNextWorker()
     {
         using var http = await StartFrontEndAsync();

@@ -4,7 +4,7 @@ using RpcNet.AspNetCore.Tests.Support;
 namespace RpcNet.Shop.Tests;
 
 /// <summary>The shop's page in a real browser, with real processes behind it.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class PageTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private readonly ShopDeployment _shop = new(output);

@@ -30,7 +30,7 @@ public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
     public Task EveryWorker_ReplacedOnce_LosesNoOrder() => RedeployAsync("Auto", workersPerRole: 1, rounds: 1);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("Quic")]
     [InlineData("Tcp")]
     public Task EveryWorker_ReplacedTenTimes_LosesNoOrder(string protocol)

@@ -26,7 +26,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
     private readonly Dictionary<string, List<double>> _series = [];
 
     [Fact]
-    [Tier(Tier.Soak)]
+    [Tier(Tier.Nightly)]
     public async Task ALongRunWithRestarts_MemoryHandlesAndLatencyStayFlat()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The test reads /proc.");

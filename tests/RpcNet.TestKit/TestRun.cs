@@ -9,13 +9,13 @@ public static class TestRun
         Environment.GetCommandLineArgs());
 
     /// <summary>Whether tests should use all their seeds and rows. To choose tests, use <see cref="TierAttribute"/>.</summary>
-    public static bool IsSweep => Selection.Includes(Tier.Sweep);
+    public static bool IsNightly => Selection.Includes(Tier.Nightly);
 
     /// <summary>Whether tests write the generated files that they otherwise only compare.</summary>
     public static bool UpdatesFiles => Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1";
 
-    /// <summary>All rows in a sweep. Other runs get the fewer rows of <see cref="Cover"/>.</summary>
-    public static IEnumerable<ITheoryDataRow> Rows(IEnumerable<ITheoryDataRow> all) => IsSweep ? all : Cover(all);
+    /// <summary>All rows in a nightly run. Other runs get the fewer rows of <see cref="Cover"/>.</summary>
+    public static IEnumerable<ITheoryDataRow> Rows(IEnumerable<ITheoryDataRow> all) => IsNightly ? all : Cover(all);
 
     /// <summary>A few of the rows, always the same, which together have every value of every column.</summary>
     public static IEnumerable<ITheoryDataRow> Cover(IEnumerable<ITheoryDataRow> all)
@@ -40,7 +40,7 @@ public static class TestRun
     /// <summary>The seeds from 1 to the tier's number, unless RPCNET_SEEDS names others: "17" or "100-199".</summary>
     public static int[] Seeds(int fast, int slow)
     {
-        var range = Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? $"1-{(IsSweep ? slow : fast)}";
+        var range = Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? $"1-{(IsNightly ? slow : fast)}";
         var ends = Array.ConvertAll(range.Split('-'), int.Parse);
         return [.. Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)];
     }

@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Tests;
 /// <summary>For a socket that shares its port, Linux may choose a port that another program of the same user shares.</summary>
 /// <remarks>It runs alone, because it takes many ports.</remarks>
 [TestClass(DisableParallelization = true)]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FreePortTests
 {
     private const int SolSocket = 1;
@@ -22,9 +22,9 @@ public sealed class FreePortTests
     [InlineData("SystemNetQuic", 0, "127.0.0.1")]
     [InlineData("SystemNetQuic", 0, "::")]
     [InlineData("Ngtcp2", 2, "127.0.0.1")]
-    [TierData(Tier.Sweep, "Ngtcp2", 2, "::")]
-    [TierData(Tier.Sweep, "Ngtcp2", 0, "127.0.0.1")]
-    [TierData(Tier.Sweep, "Ngtcp2", 0, "::")]
+    [TierData(Tier.Nightly, "Ngtcp2", 2, "::")]
+    [TierData(Tier.Nightly, "Ngtcp2", 0, "127.0.0.1")]
+    [TierData(Tier.Nightly, "Ngtcp2", 0, "::")]
     public async Task PortZero_BesideProgramsThatShareTheirPorts_IsAPortOfItsOwn(string engine, int ioThreads, string address)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs SO_REUSEPORT");

@@ -8,7 +8,7 @@ using RpcNet.AI.Tests.Support;
 namespace RpcNet.AI.Tests.Chat;
 
 /// <summary>The worker is lost after each update of each kind of answer. The caller gets a whole answer or Aborted, and no tool runs twice.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class WholeAnswerTests
 {
     private const int Limit = 7;
@@ -27,8 +27,8 @@ public sealed class WholeAnswerTests
         Reasoning,
     }
 
-    /// <summary>CI has each client once. The sweep has all combinations.</summary>
-    public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsSweep
+    /// <summary>CI has each client once. The nightly run has all combinations.</summary>
+    public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsNightly
         ? [.. from api in Enum.GetValues<Api>() from prefill in Enum.GetValues<Prefill>() from samples in new[] { true, false } select (api, prefill, samples)]
         : [(Api.OpenAI, Prefill.StartsOver, false), (Api.Anthropic, Prefill.Continues, true), (Api.Ollama, Prefill.Ends, true)];
 
@@ -82,7 +82,7 @@ public sealed class WholeAnswerTests
     /// <summary>The worker is cut off first, so that nothing which it sends about the tool arrives.</summary>
     [Theory]
     [InlineData(true)]
-    [TierData(Tier.Sweep, false)]
+    [TierData(Tier.Nightly, false)]
     public async Task Tool_OfAWorkerThatIsCutOff_RunsOnce(bool streams)
     {
         var gate = new TaskCompletionSource();

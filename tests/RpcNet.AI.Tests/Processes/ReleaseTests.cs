@@ -4,7 +4,7 @@ using RpcNet.AI.Worker;
 namespace RpcNet.AI.Tests.Processes;
 
 /// <summary>Callers and workers of 0.2 and later work with today's, also when a worker is lost.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class ReleaseTests
 {
     [Theory]

@@ -5,17 +5,17 @@ using RpcNet.AI.Worker;
 namespace RpcNet.AI.Tests.Processes;
 
 /// <summary>Answers from real processes that are killed.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SurvivalTests
 {
-    public static TheoryData<string> Determinism => TestRun.IsSweep ? ["true", "false"] : ["false"];
+    public static TheoryData<string> Determinism => TestRun.IsNightly ? ["true", "false"] : ["false"];
 
-    /// <summary>In the sweep, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
+    /// <summary>In the nightly run, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
     [Theory]
     [MemberData(nameof(Determinism))]
     public async Task Answers_WhileWorkersAreKilled_AreComplete(string isDeterministic)
     {
-        var (workers, readers, kills, interval) = TestRun.IsSweep ? (4, 200, 12, TimeSpan.FromSeconds(10)) : (3, 20, 1, TimeSpan.FromSeconds(2));
+        var (workers, readers, kills, interval) = TestRun.IsNightly ? (4, 200, 12, TimeSpan.FromSeconds(10)) : (3, 20, 1, TimeSpan.FromSeconds(2));
         await using var cluster = await ProcessCluster.StartAsync(workers, $"Deterministic={isDeterministic}");
         using var stopping = new CancellationTokenSource();
         var answers = new ConcurrentBag<(int Count, Answer Answer)>();

@@ -8,7 +8,7 @@ namespace RpcNet.Architecture.Tests.CallPath;
 /// <summary>
 /// The call path only moves a call along. Each mechanism owns its state, and a part doesn't know the type that holds it.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OwnerTests
 {
     /// <summary>Without comments and empty lines.</summary>

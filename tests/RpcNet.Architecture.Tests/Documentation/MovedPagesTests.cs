@@ -26,7 +26,7 @@ public sealed partial class MovedPagesTests
 
     /// <summary>Packages carry messages, help links, XML comments and the README. The README of 0.1 isn't checked.</summary>
     [Theory]
-    [Tier(Tier.Release)]
+    [Tier(Tier.CI)]
     [InlineData("55d545a", "src")]
     [InlineData("8d1df28", "src README.md")]
     [InlineData("f43d214", "src README.md")]

@@ -138,7 +138,7 @@ public sealed partial class ReferencesTests
     [GeneratedRegex(@"-class '?\*?(?!Y\*)(?<name>[\w.]+)")]
     private static partial Regex ClassFilter();
 
-    [GeneratedRegex(@"run-tests\.sh (?:--all )?(?<name>[A-Z]\w+)")]
+    [GeneratedRegex(@"run-tests\.sh (?:--nightly )?(?<name>[A-Z]\w+)")]
     private static partial Regex TestsOfProject();
 
     [GeneratedRegex(@"\b(?<class>[A-Z]\w+Tests)\b(?:\.(?<method>[A-Z]\w+))?(?![.\w]*/)")]

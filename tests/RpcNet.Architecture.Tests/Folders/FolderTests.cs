@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace RpcNet.Architecture.Tests.Folders;
 
 /// <summary>Within a project, folders don't use each other in cycles.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FolderTests
 {
     private static readonly ConcurrentDictionary<string, FolderGraph> Graphs = [];

@@ -7,17 +7,16 @@ public sealed class TierTests
 {
     [Theory]
     [InlineData(null, "-noColor", "Everyday")]
-    [InlineData("", "--filter-class", "Everyday System Release")]
-    [InlineData("System, release", "-method", "System Release")]
-    [InlineData("sweep", "", "Everyday System Release Sweep")]
-    [InlineData("soak", "", "Soak")]
-    [InlineData("all", "", "Everyday System Release Sweep Soak")]
+    [InlineData("", "--filter-class", "Everyday CI")]
+    [InlineData("CI, nightly", "-method", "CI Nightly")]
+    [InlineData("ci", "", "CI")]
+    [InlineData("all", "", "Everyday CI Nightly")]
     public void Selection_ByVariableAndCommandLine_HasTheTiers(string? variable, string argument, string tiers) =>
         Assert.Equal(tiers, string.Join(' ', Enum.GetValues<Tier>().Where(new TestSelection(variable, null, [argument]).Includes)));
 
     [Theory]
-    [InlineData("sytem", null)]
-    [InlineData("system,", null)]
+    [InlineData("nigthly", null)]
+    [InlineData("ci,", null)]
     [InlineData(null, "2")]
     [InlineData(null, "0/2")]
     [InlineData(null, "3/2")]
@@ -36,11 +35,11 @@ public sealed class TierTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("everyday", "")]
-    [InlineData("system", "System")]
-    [InlineData("ci", "Release System")]
-    [InlineData("all", "Release Sweep System")]
+    [InlineData("ci", "CI")]
+    [InlineData("nightly", "Nightly")]
+    [InlineData("all", "CI Nightly")]
     public async Task Discovery_OfATheoryWithRowsInSeveralTiers_FindsTheSelectedRows(string tiers, string rows)
     {
         string[] arguments = [typeof(TierTests).Assembly.Location, "-list", "tests", "-method", $"*{nameof(Row_RunsInItsTier)}"];
@@ -52,9 +51,8 @@ public sealed class TierTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
-    [InlineData(Tier.System)]
-    [TierData(Tier.Release, Tier.Release)]
-    [TierData(Tier.Sweep, Tier.Sweep)]
+    [Tier(Tier.CI)]
+    [InlineData(Tier.CI)]
+    [TierData(Tier.Nightly, Tier.Nightly)]
     public void Row_RunsInItsTier(Tier tier) => Assert.True(TestRun.Selection.Includes(tier));
 }

@@ -1,6 +1,6 @@
 namespace RpcNet.Architecture.Tests.Kit;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class WorkTreePackagesTests : IDisposable
 {
     /// <summary>Its pack takes a while, and writes down when it begins and ends.</summary>

@@ -1,7 +1,7 @@
 namespace RpcNet.Architecture.Tests.Ngtcp2;
 
 /// <summary>The program in eng/FetchNgtcp2, with each kind of source. The tests need only .NET.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FetchProgramTests : IAsyncDisposable
 {
     private const string FirstDeb = $"{FakeBuild.Pool}/libngtcp2-16_50.0.0-1_arm64.deb";

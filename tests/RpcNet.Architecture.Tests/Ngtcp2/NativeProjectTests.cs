@@ -3,7 +3,7 @@ using System.IO.Compression;
 namespace RpcNet.Architecture.Tests.Ngtcp2;
 
 /// <summary>The build of RpcNet.Transports.Ngtcp2.Native. The tests need only the SDK.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class NativeProjectTests : IDisposable
 {
     private const string Package = "RpcNet.Transports.Ngtcp2.Native.1.0.0.nupkg";
@@ -56,8 +56,8 @@ public sealed class NativeProjectTests : IDisposable
 
     [Theory]
     [InlineData("Other", "Programs on this system don't use it")]
-    [TierData(Tier.Sweep, "Musl", "apk add libmsquic")]
-    [TierData(Tier.Sweep, "Linux", "use TCP, unless the system has a QUIC library")]
+    [TierData(Tier.Nightly, "Musl", "apk add libmsquic")]
+    [TierData(Tier.Nightly, "Linux", "use TCP, unless the system has a QUIC library")]
     public async Task Build_WithoutASource_WarnsWithTheLineToRun(string system, string effect)
     {
         var output = await SucceedAsync("build", $"-p:_SimulatedSystem={system}");

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.Architecture.Tests.Packages;
 
 /// <summary>What projects of other frameworks and languages see when they build with the packages.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class ConsumerTests(PackagesTests.PackagesFixture packages) : IClassFixture<PackagesTests.PackagesFixture>, IDisposable
 {
     private const string Contract = """
@@ -15,21 +15,21 @@ public sealed class ConsumerTests(PackagesTests.PackagesFixture packages) : ICla
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [TierData(Tier.Sweep, "RpcNet.Abstractions", "netstandard2.0")]
-    [TierData(Tier.Sweep, "RpcNet.Abstractions", "net8.0;net10.0")]
+    [TierData(Tier.Nightly, "RpcNet.Abstractions", "netstandard2.0")]
+    [TierData(Tier.Nightly, "RpcNet.Abstractions", "net8.0;net10.0")]
     [InlineData("RpcNet.Hosting", "net8.0")]
-    [TierData(Tier.Sweep, "RpcNet.Transports.Ngtcp2", "net9.0")]
+    [TierData(Tier.Nightly, "RpcNet.Transports.Ngtcp2", "net9.0")]
     public async Task OlderFramework_GetsOneError(string package, string frameworks) =>
         Assert.Matches($"^error NU1202: Package {package} .* supports: net10.0", Assert.Single(await BuildAsync(Create("cs", Contract, frameworks, package))));
 
     [Theory]
-    [TierData(Tier.Sweep, "fs", "namespace N\n[<RpcNet.RpcService(\"a\")>]\ntype IA =\n    abstract A: unit -> System.Threading.Tasks.Task")]
-    [TierData(Tier.Sweep, "vb", "<RpcNet.RpcService(\"a\")>\nPublic Interface IA\nEnd Interface")]
+    [TierData(Tier.Nightly, "fs", "namespace N\n[<RpcNet.RpcService(\"a\")>]\ntype IA =\n    abstract A: unit -> System.Threading.Tasks.Task")]
+    [TierData(Tier.Nightly, "vb", "<RpcNet.RpcService(\"a\")>\nPublic Interface IA\nEnd Interface")]
     public async Task OtherLanguage_ThatDeclaresAContract_IsToldWhatWorks(string language, string source) =>
         Assert.StartsWith("warning RPCNET051", Assert.Single(await BuildAsync(Create(language, source))));
 
     [Theory]
-    [TierData(Tier.Sweep, "fs", "namespace N\n(* [<RpcService(\"a\")>] *)\ntype G() =\n    interface IGreeter with\n        member _.GreetAsync name = task { return name }")]
+    [TierData(Tier.Nightly, "fs", "namespace N\n(* [<RpcService(\"a\")>] *)\ntype G() =\n    interface IGreeter with\n        member _.GreetAsync name = task { return name }")]
     [InlineData("vb", "' <RpcService(\"a\")>\nPublic Class G\nInherits GreeterBase\nPublic T As Type = GetType(RpcNet.RpcServiceAttribute)\nEnd Class")]
     public async Task OtherLanguage_ThatImplementsAContract_BuildsCleanly(string language, string source) =>
         Assert.Empty(await BuildAsync(Create(language, source, items: $"<ProjectReference Include=\"{Create("cs", Contract)}\" />")));

@@ -4,7 +4,7 @@ using System.Xml.Linq;
 namespace RpcNet.Architecture.Tests.Packages;
 
 /// <summary>An application uses the packages, and names exactly the oldest version that they allow of each dependency.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
     : IClassFixture<PackagesTests.PackagesFixture>, IDisposable
 {

@@ -8,7 +8,7 @@ using System.Xml.Linq;
 namespace RpcNet.Architecture.Tests.Packages;
 
 /// <summary>What is in the packages: those of the working tree, or those in the folder that RPCNET_PACKAGES names.</summary>
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : IClassFixture<PackagesTests.PackagesFixture>
 {
     private static readonly Guid SourceLinkKind = new("CC110556-A091-4D38-9FEC-25AB9A351A6A");
@@ -44,7 +44,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Libraries))]
     public void Library_ItsSymbols_LeadToTheSourcesAndAreTheSameOnEveryMachine(string name)
     {
@@ -146,7 +146,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             }
 
             var folder = Path.Combine(AppContext.BaseDirectory, "packages");
-            (TestRun.IsSweep ? PackAsForAReleaseAsync(folder) : PackTheBuildAsync(folder)).GetAwaiter().GetResult();
+            (TestRun.IsNightly ? PackAsForAReleaseAsync(folder) : PackTheBuildAsync(folder)).GetAwaiter().GetResult();
             return folder;
         }
 

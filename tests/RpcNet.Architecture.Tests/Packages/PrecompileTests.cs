@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RpcNet.Architecture.Tests.Packages;
 
-[Tier(Tier.Release)]
+[Tier(Tier.CI)]
 public sealed class PrecompileTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet, with a comma");

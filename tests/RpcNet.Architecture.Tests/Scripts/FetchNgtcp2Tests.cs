@@ -5,7 +5,7 @@ using System.Text;
 namespace RpcNet.Architecture.Tests.Scripts;
 
 /// <summary>eng/fetch-ngtcp2.sh with the real apt, and a mirror in a folder.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FetchNgtcp2Tests : IDisposable
 {
     // $1 lists the versions of the packages, $2 is the options of the source, and $3 is added to the versions for arm64.
@@ -118,8 +118,8 @@ public sealed class FetchNgtcp2Tests : IDisposable
     [InlineData(FromMirror, $"{Pinned} 99.0.0-1", "", Pinned, true)]
     [InlineData(FromMirror, "98.0.0-1 99.0.0-1", "+b1", "99.0.0-1", false)]
     [InlineData(FromMirror, Pinned, "+b1", Pinned, false)]
-    [TierData(Tier.Sweep, FromFolder, Pinned, "", Pinned, true)]
-    [TierData(Tier.Sweep, FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
+    [TierData(Tier.Nightly, FromFolder, Pinned, "", Pinned, true)]
+    [TierData(Tier.Nightly, FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
     public async Task Fetch_PrefersThePinnedBuild_AndAReleaseTakesNoOther(
         string source, string offered, string rebuild, string taken, bool canRelease)
     {

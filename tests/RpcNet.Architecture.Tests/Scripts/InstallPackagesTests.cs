@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 namespace RpcNet.Architecture.Tests.Scripts;
 
 /// <summary>No script changes the system from a terminal without a yes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class InstallPackagesTests
 {
     private const string Script = "eng/setup/lint.sh";
-    private const string RunTests = "./run-tests.sh --system --no-build Fake";
+    private const string RunTests = "./run-tests.sh --ci --no-build Fake";
 
     [Theory]
     [InlineData("y", true)]

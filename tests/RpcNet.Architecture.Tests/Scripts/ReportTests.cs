@@ -1,6 +1,6 @@
 namespace RpcNet.Architecture.Tests.Scripts;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ReportTests
 {
     [Theory]
@@ -11,7 +11,7 @@ public sealed class ReportTests
         using var machine = new FakeMachine();
 
         var (code, output) = await machine.RunWithoutTerminalAsync(
-            $"CODE={exitCode} OUTPUT='[FATAL ERROR] System.IOException' ./run-tests.sh --system --no-setup --no-build Fake");
+            $"CODE={exitCode} OUTPUT='[FATAL ERROR] System.IOException' ./run-tests.sh --ci --no-setup --no-build Fake");
 
         Assert.NotEqual(0, code);
         Assert.Contains("[FATAL ERROR] System.IOException", output.TrimEnd().Split('\n')[^4]);

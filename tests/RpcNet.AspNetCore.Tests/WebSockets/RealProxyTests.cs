@@ -8,7 +8,7 @@ using RpcNet.Testing;
 namespace RpcNet.AspNetCore.Tests.WebSockets;
 
 /// <summary>The system's proxy and authorities belong to a process, so the rpcnet tool is the client where they matter.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RealProxyTests : WebSocketTest
 {
     private const string Method = "test.Front/Caller";
@@ -29,7 +29,7 @@ public sealed class RealProxyTests : WebSocketTest
 
     [Theory]
     [InlineData(true)]
-    [TierData(Tier.Sweep, false)] // On a busy machine, the replacement comes too late.
+    [TierData(Tier.Nightly, false)] // On a busy machine, the replacement comes too late.
     public async Task Calls_RollingRestartBehindNginx_NoneFails(bool overlaps)
     {
         int[] ports = [Ports.Find(), Ports.Find()];
@@ -62,7 +62,7 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Connection_IdleForLongerThanNginxAllows_StaysOpen()
     {
         var server = await ServeAsync(static app =>
@@ -82,7 +82,7 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("ws", "HTTP_PROXY=http://alice:hunter3@PROXY", "proxy refused the tunnel with status 40[17]")]
     [InlineData("wss", "HTTPS_PROXY=http://PROXY", "status 407.*through the proxy 127.0.0.1")]
     [InlineData("wss", "HTTPS_PROXY=http://alice:hunter2@PROXY", "proxy refused the tunnel with status 403")]
@@ -102,7 +102,7 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("describe URL", "test.Front")]
     [InlineData($"call URL {Method} --explain", "certificate: True")]
     [InlineData($"bench URL {Method} --seconds 1", "latency")]

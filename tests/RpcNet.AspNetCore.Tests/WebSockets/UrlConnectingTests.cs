@@ -10,7 +10,7 @@ using RpcNet.Transports;
 namespace RpcNet.AspNetCore.Tests.WebSockets;
 
 /// <summary>Addresses that don't work and upgrades that take long, in real time with the default limits.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class UrlConnectingTests : WebSocketTest
 {
     private static readonly IPAddress Other = IPAddress.Parse("127.0.0.2");

@@ -7,7 +7,7 @@ using RpcNet.Transports;
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>An agent that misbehaves beside one that doesn't.</summary>
-[Tier(TestKit.Tier.System)]
+[Tier(TestKit.Tier.CI)]
 public sealed class BadAgentTests
 {
     private static readonly KeyValuePair<string, string> Tier = new("tier", Deployment.Role);

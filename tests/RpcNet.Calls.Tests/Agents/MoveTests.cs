@@ -7,7 +7,7 @@ using RpcNet.Cluster.Agents;
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>An agent whose member goes away.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MoveTests : TargetTests
 {
     public static MatrixTheoryData<string, bool> Plans { get; } = new(["stop", "drain", "replace"], [false, true]);

@@ -9,7 +9,7 @@ using RpcNet.Hosting.Admin;
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>Real connections that end as planned, under calls that can't be sent again.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RenewalTests : IAsyncDisposable
 {
     private readonly Company _company = new();
@@ -55,7 +55,7 @@ public sealed class RenewalTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("revoked")]
     [InlineData("expired")]
     public async Task Agent_WhoseCertificateLapses_IsMissingForThatReasonUntilItHasANewOne(string lapse)
@@ -86,7 +86,7 @@ public sealed class RenewalTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Certificates_OfAgentAndCallerExpireAfterARenewal_NoCallFails()
     {
         await _company.StartHubAsync();

@@ -13,7 +13,7 @@ namespace RpcNet.Calls.Tests.Agents;
 /// A caller that connects to a restarted member before gossip tells of the restart follows that member twice: under its old
 /// generation and its new one. A member with another node id isn't the member that the caller meant to reach.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RestartedHubTests : TargetTests
 {
     [Theory]
@@ -44,8 +44,8 @@ public sealed class RestartedHubTests : TargetTests
 
     [Theory]
     [InlineData(0)]
-    [TierData(Tier.Sweep, 0.3)]
-    [TierData(Tier.Sweep, 1)]
+    [TierData(Tier.Nightly, 0.3)]
+    [TierData(Tier.Nightly, 1)]
     public async Task Member_CrashesAndIsBackUnderAnotherNodeId_NewCallsRunToTheirEnd(double seconds)
     {
         await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);

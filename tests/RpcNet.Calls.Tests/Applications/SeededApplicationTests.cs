@@ -2,7 +2,7 @@ using RpcNet.Calls.Tests.Deployments;
 
 namespace RpcNet.Calls.Tests.Applications;
 
-[Tier(TestKit.Tier.System)]
+[Tier(TestKit.Tier.CI)]
 public sealed class SeededApplicationTests
 {
     /// <summary>One seed, such as "17", whose story then includes the hosts' logs, or a range such as "100-199".</summary>

@@ -34,12 +34,12 @@ public sealed class ArgumentTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Cluster)]
-    [TierData(Tier.System, TargetKind.Address)]
-    [TierData(Tier.System, TargetKind.Agents)]
-    [TierData(Tier.Sweep, TargetKind.Name)]
-    [TierData(Tier.Sweep, TargetKind.Names)]
-    [TierData(Tier.Sweep, TargetKind.Director)]
-    [TierData(Tier.Sweep, TargetKind.Service)]
+    [TierData(Tier.CI, TargetKind.Address)]
+    [TierData(Tier.CI, TargetKind.Agents)]
+    [TierData(Tier.Nightly, TargetKind.Name)]
+    [TierData(Tier.Nightly, TargetKind.Names)]
+    [TierData(Tier.Nightly, TargetKind.Director)]
+    [TierData(Tier.Nightly, TargetKind.Service)]
     public async Task Call_ThatWaitsForAConnectionAndASlot_HasItsFirstArguments(TargetKind target)
     {
         await using var d = await StartAsync(slots: 1);
@@ -56,8 +56,8 @@ public sealed class ArgumentTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Cluster)]
-    [TierData(Tier.Sweep, TargetKind.Director)]
-    [TierData(Tier.Sweep, TargetKind.Agents)]
+    [TierData(Tier.Nightly, TargetKind.Director)]
+    [TierData(Tier.Nightly, TargetKind.Agents)]
     public async Task RetryAndResume_AfterACrash_HaveTheFirstArguments(TargetKind target)
     {
         await using var d = await StartAsync();

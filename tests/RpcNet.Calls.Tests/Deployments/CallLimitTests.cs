@@ -7,7 +7,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>MaxCallsPerServer holds a call back only while the servers that it can use are full.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CallLimitTests : TargetTests
 {
     public static MatrixTheoryData<TargetKind, int, int> Loads { get; } = new([TargetKind.Cluster, TargetKind.Director], [1, 3], [7, 130]);

@@ -8,7 +8,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A call leaves its side only when no member of that side works.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CanaryTests : TargetTests
 {
     private const string Canary = "jobs-1";

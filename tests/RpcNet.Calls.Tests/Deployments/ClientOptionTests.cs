@@ -10,7 +10,7 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>Every client option takes effect on every kind of target.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ClientOptionTests : TargetTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A connection's maximum age moves new calls, and costs none of them an attempt.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ConnectionAgeTests : TargetTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A declared error is an answer, even with a status that would otherwise eject the worker or repeat the call.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class DeclaredErrorTests : TargetTests
 {
     [Theory]

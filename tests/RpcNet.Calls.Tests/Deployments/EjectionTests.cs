@@ -5,7 +5,7 @@ using RpcNet.Client;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A server is ejected only if others do better with the same calls.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class EjectionTests : TargetTests
 {
     [Theory]
@@ -60,11 +60,11 @@ public sealed class EjectionTests : TargetTests
     }
 
     [Theory]
-    [TierData(Tier.Sweep, TargetKind.Cluster, JobKind.Write, 1)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, JobKind.Write, 1)]
     [InlineData(TargetKind.Name, JobKind.Write, 5)]
-    [TierData(Tier.Sweep, TargetKind.Director, JobKind.Download)]
-    [TierData(Tier.Sweep, TargetKind.Names, JobKind.Upload, 1)]
-    [TierData(Tier.Sweep, TargetKind.Service, JobKind.Converse, 1)]
+    [TierData(Tier.Nightly, TargetKind.Director, JobKind.Download)]
+    [TierData(Tier.Nightly, TargetKind.Names, JobKind.Upload, 1)]
+    [TierData(Tier.Nightly, TargetKind.Service, JobKind.Converse, 1)]
     public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job, int callers = 1)
     {
         await using var d = await Deployment.StartAsync(3);

@@ -40,7 +40,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Several))]
     public async Task Worker_DownWhenTheCallsBegan_TakesThemWhenTheOtherIsLost(TargetKind kind)
     {
@@ -68,7 +68,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(All))]
     public async Task LongCall_ServerDrainsForLonger_Finishes(TargetKind kind)
     {
@@ -81,7 +81,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Several))]
     public async Task NewMethod_ServersUpgradedInPlace_IsSharedEvenly(TargetKind kind)
     {

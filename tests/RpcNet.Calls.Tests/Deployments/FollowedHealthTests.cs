@@ -50,7 +50,7 @@ public sealed class FollowedHealthTests : TargetTests
 
     [Theory]
     [MemberData(nameof(Several))]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Server_Unhealthy_GetsNoKeysHedgesOrWaitingJobs_UntilItsTheLast(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(2, worker =>
@@ -76,7 +76,7 @@ public sealed class FollowedHealthTests : TargetTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Server_RecoversWithoutAConnection_GetsCallsAgain(bool restarts)
     {
         await using var d = await Deployment.StartAsync(2, Follow);

@@ -5,7 +5,7 @@ using RpcNet.Client;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A server loses calls only for failures that the others don't have, and gets them back.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class HealthTests : TargetTests
 {
     private static readonly TargetKind[] Kinds =
@@ -48,10 +48,10 @@ public sealed class HealthTests : TargetTests
     [Theory]
     [InlineData(4, 1, 1, 1000, false)]
     [InlineData(1, 1, 1, 1000, true)]
-    [TierData(Tier.Sweep, 1, 2, 1, 1000, false)]
-    [TierData(Tier.Sweep, 2, 1, 2, 500, false)]
-    [TierData(Tier.Sweep, 1, 1, 1, 50, false)]
-    [TierData(Tier.Sweep, 1, 1, 1, 5000, false)]
+    [TierData(Tier.Nightly, 1, 2, 1, 1000, false)]
+    [TierData(Tier.Nightly, 2, 1, 2, 500, false)]
+    [TierData(Tier.Nightly, 1, 1, 1, 50, false)]
+    [TierData(Tier.Nightly, 1, 1, 1, 5000, false)]
     public Task Workers_BreakInOtherWaysWhileJobsWait_FailFewOfThem(int slots, int broken, int period, int milliseconds, bool isLate) =>
         BreakWorkersAsync(TargetKind.Cluster, JobKind.Download, RpcStatusCode.Internal, slots, broken, period, milliseconds, isLate);
 
@@ -128,9 +128,9 @@ public sealed class HealthTests : TargetTests
     [Theory]
     [InlineData(TargetKind.Name, false)]
     [InlineData(TargetKind.Director, true)]
-    [TierData(Tier.Sweep, TargetKind.Service, false)]
-    [TierData(Tier.Sweep, TargetKind.Name, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, true)]
+    [TierData(Tier.Nightly, TargetKind.Service, false)]
+    [TierData(Tier.Nightly, TargetKind.Name, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, true)]
     public async Task Outage_OfAllServersAtOnce_LeavesNoRestriction(TargetKind kind, bool isSilent)
     {
         await using var d = await Deployment.StartAsync(3);

@@ -4,7 +4,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>Only proof, or a long time, ends a call.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LostPeerTests : TargetTests
 {
     [Theory]

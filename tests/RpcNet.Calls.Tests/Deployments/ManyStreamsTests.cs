@@ -21,10 +21,10 @@ public sealed class ManyStreamsTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Address, 1, 1)]
-    [TierData(Tier.System, TargetKind.Address, 1, 2)]
-    [TierData(Tier.System, TargetKind.Names, 2, 1)]
-    [TierData(Tier.System, TargetKind.Cluster, 2, 1)]
-    [TierData(Tier.System, TargetKind.Agents, 1, 1)]
+    [TierData(Tier.CI, TargetKind.Address, 1, 2)]
+    [TierData(Tier.CI, TargetKind.Names, 2, 1)]
+    [TierData(Tier.CI, TargetKind.Cluster, 2, 1)]
+    [TierData(Tier.CI, TargetKind.Agents, 1, 1)]
     public async Task Calls_BeyondFullConnections_RunOnOthersThatCloseAfterwards(TargetKind target, int workers, int connections)
     {
         await using var d = await StartAsync(workers);
@@ -51,7 +51,7 @@ public sealed class ManyStreamsTests : TargetTests
 
     [Theory]
     [InlineData(JobKind.Write)]
-    [TierData(Tier.System, JobKind.LargeWrite)]
+    [TierData(Tier.CI, JobKind.LargeWrite)]
     public async Task UnaryCalls_InABurst_QueueOnTheirConnection(JobKind kind)
     {
         await using var d = await StartAsync(1);
@@ -66,7 +66,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task ShortStreams_InALongBurst_QueueOnTheirConnection()
     {
         await using var d = await StartAsync(1);
@@ -81,7 +81,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Calls_ThatCouldExceedMaxConcurrentCalls_WaitWithOneWarning()
     {
         await using var d = await StartAsync(1, "MaxConcurrentCalls=1500");
@@ -92,11 +92,11 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(2, 4500)]
     [InlineData(2, 5400)]
-    [TierData(Tier.Sweep, 1, 3000)]
-    [TierData(Tier.Sweep, 3, 8200)]
+    [TierData(Tier.Nightly, 1, 3000)]
+    [TierData(Tier.Nightly, 3, 8200)]
     public async Task LongStreams_InBurstsOfSeveralClients_StayWithinMaxConcurrentCalls(int clients, int limit)
     {
         await using var d = await StartAsync(1, $"MaxConcurrentCalls={limit}");
@@ -114,7 +114,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Client_ThatComesAfterTheBurstOfAnother_CanFillItsConnection()
     {
         await using var d = await StartAsync(1, "MaxConcurrentCalls=2500");
@@ -130,7 +130,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Call_AtAServerThatHasRoomAgain_GetsAConnection()
     {
         await using var d = await StartAsync(1, "MaxConcurrentCalls=3000");
@@ -163,7 +163,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Calls_AtTheClientsStatedLimit_WaitWithOneWarning()
     {
         await using var d = new Deployment();
@@ -205,7 +205,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Calls_ThatNeedASlot_TakeTurnsOnAnAdditionalConnection()
     {
         await using var d = await StartAsync(1, "ConcurrencyLimits:tests.calls.Jobs/Upload:MaxCalls=1");
@@ -221,7 +221,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Server_ThatStops_LetsCallsOnAdditionalConnectionsFinish()
     {
         await using var d = await StartAsync(1);
@@ -235,7 +235,7 @@ public sealed class ManyStreamsTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Channel_Disposed_EndsItsAdditionalConnections()
     {
         await using var d = await StartAsync(1);

@@ -6,7 +6,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>Outages fail no call, however they follow each other and whatever the client uses.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OutagePatternTests : TargetTests
 {
     public enum Feature { None, Slots, ClientLine, StickyKeys, Hedging, TwoConnections, OneAttempt, OneEarlierCall, Forwarded }
@@ -112,8 +112,8 @@ public sealed class OutagePatternTests : TargetTests
     [Theory]
     [InlineData(TargetKind.Cluster)]
     [InlineData(TargetKind.Agents)]
-    [TierData(Tier.Sweep, TargetKind.Address)]
-    [TierData(Tier.Sweep, TargetKind.Director)]
+    [TierData(Tier.Nightly, TargetKind.Address)]
+    [TierData(Tier.Nightly, TargetKind.Director)]
     public async Task Outage_WithinARaisedPauseTimeout_FailsNoCall(TargetKind kind)
     {
         await using var d = new Deployment();

@@ -4,7 +4,7 @@ using RpcNet.Testing.InMemory;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>An outage below the pause timeout delays calls, and fails none.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OutageTests : TargetTests
 {
     public static MatrixTheoryData<TargetKind, int> Seeds { get; } = new(Enum.GetValues<TargetKind>(), [1, 2]);
@@ -36,7 +36,7 @@ public sealed class OutageTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(MoreSeeds))]
     public Task Outage_WithMoreSeeds_FailsNoCall(TargetKind kind, int seed) => Outage_OfAnyLengthLinkAndDirection_FailsNoCall(kind, seed);
 

@@ -3,7 +3,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>After the only server has crashed, calls that may be sent again wait a few seconds for it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class QuickRestartTests : TargetTests
 {
     [Theory]

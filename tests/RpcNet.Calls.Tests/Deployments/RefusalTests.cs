@@ -18,7 +18,7 @@ public sealed class RefusalTests : TargetTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Several))]
     public async Task BatchQueue_FullOnOneWorker_CallsMoveOnUnlessTheHandlerHasWorkedFirst(TargetKind kind)
     {

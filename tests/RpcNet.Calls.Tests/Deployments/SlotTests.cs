@@ -8,7 +8,7 @@ using RpcNet.Server;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A call gets the first slot that becomes free at any worker, and callers share the slots.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotTests : TargetTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -34,8 +34,8 @@ public sealed class SlotTests : TargetTests
 
     [Theory]
     [InlineData(2, 100, 120)]
-    [TierData(Tier.Sweep, 1, 1000, 400)]
-    [TierData(Tier.Sweep, 5, 1000, 400)]
+    [TierData(Tier.Nightly, 1, 1000, 400)]
+    [TierData(Tier.Nightly, 5, 1000, 400)]
     public async Task Jobs_AtSeventyPercentLoad_WaitAsInOneSharedQueue(int callers, int shortest, int count)
     {
         await using var d = await Deployment.StartAsync(3, Limit(2));

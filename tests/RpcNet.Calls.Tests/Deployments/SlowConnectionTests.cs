@@ -3,7 +3,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A server that a call has only passed over, because connecting was slow, is one that it hasn't tried.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlowConnectionTests : TargetTests
 {
     /// <summary>The retry budget lets each of them move once.</summary>

@@ -1,7 +1,7 @@
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>The system's resolver repeats a lost query after 5 s, and a first call waits for that.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlowLookupTests
 {
     public static TheoryData<string> Targets { get; } =

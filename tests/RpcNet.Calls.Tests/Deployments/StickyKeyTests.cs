@@ -6,7 +6,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A key has one worker while the members stay the same.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class StickyKeyTests : TargetTests
 {
     [Theory]

@@ -2,7 +2,7 @@ using RpcNet.Calls.Tests.Support;
 
 namespace RpcNet.Calls.Tests.Deployments;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class WaitForReadyTests : TargetTests
 {
     [Theory]

@@ -8,7 +8,7 @@ using RpcNet.Hosting.Admin;
 namespace RpcNet.Calls.Tests.Operating;
 
 /// <summary>Adding, losing and removing a customer's agent, with two hubs. The operator asks a third member.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CustomerTests : TargetTests, IAsyncDisposable
 {
     private readonly Deployment _d = new() { AgentRoles = [Deployment.Role, "metered"] };

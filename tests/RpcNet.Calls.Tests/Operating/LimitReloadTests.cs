@@ -5,7 +5,7 @@ using RpcNet.Server;
 namespace RpcNet.Calls.Tests.Operating;
 
 /// <summary>After a change, a call starts exactly when the new limit has room for it. No call fails.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LimitReloadTests : TargetTests
 {
     private const string Service = "tests.calls.Jobs/*";

@@ -5,7 +5,7 @@ using RpcNet.Hosting.Admin;
 namespace RpcNet.Calls.Tests.Operating;
 
 /// <summary>What <c>top</c> and the dashboard say about calls that go on, or that their callers end.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OpenCallTests : TargetTests
 {
     private const string Idle = "Callers: no calls from members. Servers: 0 calls/s";

@@ -3,13 +3,13 @@ using RpcNet.Calls.Tests.Deployments;
 namespace RpcNet.Calls.Tests.Overload;
 
 /// <summary>The same calls run with overload control and without.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OverloadHarmTests
 {
     [Theory]
     [InlineData(15, false)]
-    [TierData(Tier.Sweep, 180, false)]
-    [TierData(Tier.Sweep, 180, true)]
+    [TierData(Tier.Nightly, 180, false)]
+    [TierData(Tier.Nightly, 180, true)]
     public Task Control_WhenADependencyHangs_DoesNoHarm(int secondsAfter, bool cancels)
     {
         var requests = new Request(0, 0.85, Cancels: cancels).Repeat(rate: 20, until: 19.5 + secondsAfter);
@@ -19,8 +19,8 @@ public sealed class OverloadHarmTests
 
     [Theory]
     [InlineData(15, false)]
-    [TierData(Tier.Sweep, 300, false)]
-    [TierData(Tier.Sweep, 300, true)]
+    [TierData(Tier.Nightly, 300, false)]
+    [TierData(Tier.Nightly, 300, true)]
     public Task Control_WhenADependencySlowsDown_DoesNoHarm(int secondsAfter, bool cancels)
     {
         var requests = new Request(0, 0.85, Cancels: cancels).Repeat(rate: 20, until: 20 + secondsAfter);
@@ -49,7 +49,7 @@ public sealed class OverloadHarmTests
 
     [Theory]
     [InlineData(JobKind.Download)]
-    [TierData(Tier.Sweep, JobKind.Converse)]
+    [TierData(Tier.Nightly, JobKind.Converse)]
     public async Task Streams_CancelledAfterTheirFirstItem_GetNoLimit(JobKind kind)
     {
         var stream = new Request(0, 0.1, kind, Cancels: true);
@@ -64,10 +64,10 @@ public sealed class OverloadHarmTests
     }
 
     [Theory]
-    [TierData(Tier.Sweep, 2, 0.1, 0.7)]
-    [TierData(Tier.Sweep, 4, 0.1, 0.9)]
-    [TierData(Tier.Sweep, 1, 0.2, 0.7)]
-    [TierData(Tier.Sweep, 20, 0.6, 0.7)]
+    [TierData(Tier.Nightly, 2, 0.1, 0.7)]
+    [TierData(Tier.Nightly, 4, 0.1, 0.9)]
+    [TierData(Tier.Nightly, 1, 0.2, 0.7)]
+    [TierData(Tier.Nightly, 20, 0.6, 0.7)]
     public Task Control_AfterAnOverload_RefusesAndDelaysNothing(int pool, double work, double usualLoad)
     {
         var random = new Random(1);

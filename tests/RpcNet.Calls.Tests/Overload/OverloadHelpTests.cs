@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Overload;
 
 /// <summary>A worker gets three times its capacity from its first call on. The time until control acts counts too.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OverloadHelpTests
 {
     private const double Seconds = 40;
@@ -14,25 +14,25 @@ public sealed class OverloadHelpTests
 
     [Theory]
     [InlineData(JobKind.Converse, true)]
-    [TierData(Tier.Sweep, JobKind.Upload, false)]
-    [TierData(Tier.Sweep, JobKind.Write, false)]
-    [TierData(Tier.Sweep, JobKind.Write, true)]
-    [TierData(Tier.Sweep, JobKind.Download, false)]
-    [TierData(Tier.Sweep, JobKind.Upload, true)]
-    [TierData(Tier.Sweep, JobKind.Converse, false)]
-    [TierData(Tier.Sweep, JobKind.Download, true)]
+    [TierData(Tier.Nightly, JobKind.Upload, false)]
+    [TierData(Tier.Nightly, JobKind.Write, false)]
+    [TierData(Tier.Nightly, JobKind.Write, true)]
+    [TierData(Tier.Nightly, JobKind.Download, false)]
+    [TierData(Tier.Nightly, JobKind.Upload, true)]
+    [TierData(Tier.Nightly, JobKind.Converse, false)]
+    [TierData(Tier.Nightly, JobKind.Download, true)]
     public Task Pool_Overloaded_KeepsMostOfItsCapacity(JobKind kind, bool cancels) =>
         AssertHelpAsync(new(new Request(0, Work, kind, cancels).Scatter(Rate, Seconds, new Random(1)), Dependencies.Pool(Size)));
 
     [Theory]
-    [TierData(Tier.Sweep, false)]
-    [TierData(Tier.Sweep, true)]
+    [TierData(Tier.Nightly, false)]
+    [TierData(Tier.Nightly, true)]
     public Task Processor_Overloaded_KeepsMostOfItsCapacity(bool cancels) =>
         AssertHelpAsync(new(new Request(0, Work, Cancels: cancels).Scatter(Rate, Seconds, new Random(1)), Dependencies.Processor(Size)));
 
     [Theory]
     [InlineData(0.0)]
-    [TierData(Tier.Sweep, 0.01)]
+    [TierData(Tier.Nightly, 0.01)]
     public Task Pool_WithAFifthOfCacheHits_KeepsMostOfItsCapacity(double hitSeconds)
     {
         var requests = new Request(0, Work).Scatter(Rate / 0.8, Seconds, new Random(1), cacheHits: 0.2)
@@ -43,7 +43,7 @@ public sealed class OverloadHelpTests
 
     [Theory]
     [InlineData(false)]
-    [TierData(Tier.Sweep, true)]
+    [TierData(Tier.Nightly, true)]
     public async Task Handler_CallingItsOwnOverloadedMethod_DoesNotHang(bool cancels)
     {
         // A job's id is the index of its request, so every nested call has the id 0.
@@ -70,7 +70,7 @@ public sealed class OverloadHelpTests
         Workload.Report($"{share:P0} of the capacity");
         Assert.InRange(share, 0.8, 1.05);
 
-        if (TestRun.IsSweep)
+        if (TestRun.IsNightly)
         {
             var off = await workload.RunAsync(hasControl: false);
             Workload.Report($"{off.UsefulWork / (Size * Seconds):P0} of the capacity");

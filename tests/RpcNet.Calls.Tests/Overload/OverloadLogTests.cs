@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace RpcNet.Calls.Tests.Overload;
 
 /// <summary>A pool of 2 connections answers 20 calls a second, and gets 60.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OverloadLogTests
 {
     [Fact]

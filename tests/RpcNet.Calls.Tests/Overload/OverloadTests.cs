@@ -13,11 +13,11 @@ public sealed class OverloadTests : TargetTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(JobKind.Write, false)]
-    [TierData(Tier.Sweep, JobKind.Read, true)]
-    [TierData(Tier.Sweep, JobKind.Download, false)]
-    [TierData(Tier.Sweep, JobKind.Upload, true)]
+    [TierData(Tier.Nightly, JobKind.Read, true)]
+    [TierData(Tier.Nightly, JobKind.Download, false)]
+    [TierData(Tier.Nightly, JobKind.Upload, true)]
     public async Task Cluster_AtThreeTimesItsCapacity_DoesWhatItCan(JobKind kind, bool cancels)
     {
         await using var d = await StartAsync();
@@ -48,7 +48,7 @@ public sealed class OverloadTests : TargetTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task OverloadControl_TurnedOff_RefusesNothing()
     {
         await using var d = await StartAsync("OverloadControl", "false");

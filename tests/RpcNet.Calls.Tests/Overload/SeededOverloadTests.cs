@@ -3,7 +3,7 @@ using RpcNet.Calls.Tests.Deployments;
 namespace RpcNet.Calls.Tests.Overload;
 
 /// <summary>Disturbs a method that can run any number of calls at once. To repeat one seed, set RPCNET_SEEDS.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SeededOverloadTests
 {
     private static readonly JobKind[] Kinds = [JobKind.Write, JobKind.Download, JobKind.Upload, JobKind.Converse];

@@ -5,7 +5,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>A handler that waits for room that it takes itself causes a warning or an error that names the limit.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class NestedCallTests
 {
     private const string SlotsOfAll = "ConcurrencyLimits:tests.calls.Jobs/*:MaxCalls";

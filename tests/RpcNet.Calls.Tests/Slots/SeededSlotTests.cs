@@ -1,7 +1,7 @@
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>Compares drawn scenarios with an ideal shared queue. To repeat one seed, set RPCNET_SEEDS.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SeededSlotTests
 {
     /// <summary>The ideal queue knows the jobs' lengths from the start. A real queue first loses a round of calls.</summary>

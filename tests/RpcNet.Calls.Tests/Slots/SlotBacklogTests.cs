@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>A long queue takes no room from other methods, and a full queue refuses calls and logs it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotBacklogTests
 {
     private const int Jobs = 1100;
@@ -12,17 +12,17 @@ public sealed class SlotBacklogTests
 
     [Theory]
     [InlineData(TargetKind.Address, Callers.OneProcess, JobKind.Write, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, null, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, JobKind.Upload, 0, 100)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.TenantPerCall, JobKind.Download, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.ThreeProcesses, JobKind.LargeWrite, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Read, 8, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, null, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, JobKind.Write, 0, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.ThreeProcesses, null, 8, 1000)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.OneProcess, JobKind.Converse, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, null, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, JobKind.Upload, 0, 100)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.TenantPerCall, JobKind.Download, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.ThreeProcesses, JobKind.LargeWrite, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Read, 8, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, null, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, JobKind.Write, 0, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.ThreeProcesses, null, 8, 1000)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.OneProcess, JobKind.Converse, 0, 1000)]
     public async Task Backlog_AtOneWorker_BlocksNoOtherMethodAndEndsAtMaxWaiting(
         TargetKind target, Callers callers, JobKind? kind, int keys, int maxWaiting)
     {

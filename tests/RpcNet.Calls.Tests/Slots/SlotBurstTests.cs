@@ -4,24 +4,24 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>No slot idles during a burst, even with many distant workers.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotBurstTests
 {
     private const int Length = 200;
 
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 1)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 2)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 3)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, null, 0, 4)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Write, 0, 5)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Read, 0, 6)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 100, 7)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.ThreeProcesses, null, 0, 8)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, JobKind.Write, 0, 9)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.ThreeProcesses, JobKind.Download, 0, 10)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.OneProcess, JobKind.Upload, 0, 11)]
-    [TierData(Tier.Sweep, TargetKind.Director, Callers.TenantPerCall, JobKind.LargeWrite, 0, 12)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 2)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, 3)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, null, 0, 4)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Write, 0, 5)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Read, 0, 6)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 100, 7)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.ThreeProcesses, null, 0, 8)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, JobKind.Write, 0, 9)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.ThreeProcesses, JobKind.Download, 0, 10)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.OneProcess, JobKind.Upload, 0, 11)]
+    [TierData(Tier.Nightly, TargetKind.Director, Callers.TenantPerCall, JobKind.LargeWrite, 0, 12)]
     public async Task Burst_ForTwelveSlots_TakesAsLongAsInOneSharedQueue(
         TargetKind target, Callers callers, JobKind? kind, int keys, int seed)
     {

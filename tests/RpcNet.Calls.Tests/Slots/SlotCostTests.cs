@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>Waiting at the client costs nothing where it doesn't help.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotCostTests
 {
     [Theory]
@@ -25,8 +25,8 @@ public sealed class SlotCostTests
     [Theory]
     [InlineData(TargetKind.Address, JobKind.Upload)]
     [InlineData(TargetKind.Cluster, JobKind.Write)]
-    [TierData(Tier.Sweep, TargetKind.Address, JobKind.Write)]
-    [TierData(Tier.Sweep, TargetKind.Agents, JobKind.Download)]
+    [TierData(Tier.Nightly, TargetKind.Address, JobKind.Write)]
+    [TierData(Tier.Nightly, TargetKind.Agents, JobKind.Download)]
     public async Task Jobs_ShorterThanARoundTrip_KeepTheSlotBusy(TargetKind target, JobKind kind)
     {
         await using var farm = await Farm.StartAsync(new(target, 1, 1) { RoundTrip = 40 });

@@ -7,7 +7,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>To a client's filters, the wait for a slot is part of one attempt.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotFilterTests : TargetTests
 {
     private readonly ConcurrentQueue<string> _seen = [];
@@ -15,7 +15,7 @@ public sealed class SlotFilterTests : TargetTests
     [Theory]
     [InlineData(TargetKind.Address)]
     [InlineData(TargetKind.Cluster)]
-    [TierData(Tier.Sweep, TargetKind.Agents)]
+    [TierData(Tier.Nightly, TargetKind.Agents)]
     public async Task Filter_AroundCallsThatWait_RunsOnceAndSeesTheAnswer(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(3, SlotTests.Limit(1));

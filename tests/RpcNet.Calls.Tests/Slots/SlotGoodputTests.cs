@@ -4,63 +4,63 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>At three times the capacity, the slots do work that a caller still waits for.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotGoodputTests
 {
     private const int Load = 3;
 
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Read, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 32)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, null, 32)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.ThreeProcesses, JobKind.Upload, 0)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.TenantPerCall, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.TenantPerCall, JobKind.Download, 32)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.ThreeProcesses, JobKind.Resumable, 0)]
-    [TierData(Tier.Sweep, TargetKind.Director, Callers.OneProcess, JobKind.Converse, 0)]
-    [TierData(Tier.Sweep, TargetKind.Service, Callers.OneProcess, JobKind.LargeWrite, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Read, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Write, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 32)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, null, 32)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.ThreeProcesses, JobKind.Upload, 0)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.TenantPerCall, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.TenantPerCall, JobKind.Download, 32)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.ThreeProcesses, JobKind.Resumable, 0)]
+    [TierData(Tier.Nightly, TargetKind.Director, Callers.OneProcess, JobKind.Converse, 0)]
+    [TierData(Tier.Nightly, TargetKind.Service, Callers.OneProcess, JobKind.LargeWrite, 0)]
     public Task Overload_OnAnyRoute_UsesTheCapacity(TargetKind target, Callers callers, JobKind? kind, int keys) =>
         MeasureAsync(FarmOptions.For(target, 2, 4, callers) with { Keys = keys }, new Demand(100, 2000, kind));
 
     [Theory]
     [InlineData(TargetKind.Address, Callers.TenantPerCall, 1500, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 5, 0, 200)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, 5, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, 20, 0, 500)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 500, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.ThreeProcesses, 1000, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 1500, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, 1500, 0, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 100, 90, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.ThreeProcesses, 500, 450, 2000)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, 750, 745, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 5, 0, 200)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, 5, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, 20, 0, 500)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 500, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.ThreeProcesses, 1000, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 1500, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, 1500, 0, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 100, 90, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.ThreeProcesses, 500, 450, 2000)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, 750, 745, 2000)]
     public Task Overload_WithAnyJobLength_UsesTheCapacity(
         TargetKind target, Callers callers, int length, int spread, int patience) =>
         MeasureAsync(FarmOptions.For(target, 2, 4, callers), new Demand(length, patience, Spread: spread));
 
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.ThreeProcesses, 500, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 100, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, 500, 450)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, 1500, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, 300, 200)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 100, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, 500, 450)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, 1500, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, 300, 200)]
     public Task Overload_WhenCallersCancelWithoutADeadline_UsesTheCapacity(
         TargetKind target, Callers callers, int length, int spread) =>
         MeasureAsync(FarmOptions.For(target, 2, 4, callers), new Demand(length, 2000, Spread: spread, Cancels: true));
 
     [Theory]
     [InlineData(300, 1700, false)]
-    [TierData(Tier.Sweep, 100, 1700, false)]
-    [TierData(Tier.Sweep, 100, 1700, true)]
-    [TierData(Tier.Sweep, 50, 900, false)]
-    [TierData(Tier.Sweep, 100, 1850, false)]
-    [TierData(Tier.Sweep, 1700, 100, false)]
-    [TierData(Tier.Sweep, 5000, 300, false)]
-    [TierData(Tier.Sweep, 5000, 300, true)]
+    [TierData(Tier.Nightly, 100, 1700, false)]
+    [TierData(Tier.Nightly, 100, 1700, true)]
+    [TierData(Tier.Nightly, 50, 900, false)]
+    [TierData(Tier.Nightly, 100, 1850, false)]
+    [TierData(Tier.Nightly, 1700, 100, false)]
+    [TierData(Tier.Nightly, 5000, 300, false)]
+    [TierData(Tier.Nightly, 5000, 300, true)]
     public Task Overload_AfterTheJobsLengthHasChanged_UsesTheCapacity(int earlierLength, int length, bool cancels) =>
         MeasureAsync(new(TargetKind.Cluster, 2, 4), new Demand(length, 2000, Cancels: cancels), earlierLength);
 

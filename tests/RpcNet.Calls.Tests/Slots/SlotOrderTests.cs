@@ -5,20 +5,20 @@ using RpcNet.Server;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>While the queue keeps up, the oldest call goes first. A call keeps its age when it's repeated.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotOrderTests
 {
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, null, 0, true)]
     [InlineData(TargetKind.Address, Callers.OneProcess, JobKind.Write, 0, false)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, false)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, null, 1, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Write, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Write, 0, false)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.TenantPerCall, null, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, JobKind.Upload, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.OneProcess, null, 0, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, null, 1, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Write, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Write, 0, false)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.TenantPerCall, null, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, JobKind.Upload, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.OneProcess, null, 0, false)]
     public async Task Calls_WhileTheQueueKeepsUp_StartOldestFirst(
         TargetKind target, Callers callers, JobKind? kind, int keys, bool cancelsSome)
     {
@@ -46,9 +46,9 @@ public sealed class SlotOrderTests
 
     [Theory]
     [InlineData(TargetKind.Cluster, null)]
-    [TierData(Tier.Sweep, TargetKind.Address, JobKind.Write)]
-    [TierData(Tier.Sweep, TargetKind.Address, JobKind.Upload)]
-    [TierData(Tier.Sweep, TargetKind.Agents, null)]
+    [TierData(Tier.Nightly, TargetKind.Address, JobKind.Write)]
+    [TierData(Tier.Nightly, TargetKind.Address, JobKind.Upload)]
+    [TierData(Tier.Nightly, TargetKind.Agents, null)]
     public async Task Calls_ThatAreRefusedForMemory_KeepTheirPlaces(TargetKind target, JobKind? kind)
     {
         await using var farm = await Farm.StartAsync(FarmOptions.For(target, 1, 1) with { HasOwnBudgets = true });
@@ -82,14 +82,14 @@ public sealed class SlotOrderTests
 
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, JobKind.Resumable, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Read, JobKind.Read, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 16)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Resumable, JobKind.Resumable, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Resumable, JobKind.Resumable, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 0)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.OneProcess, JobKind.Resumable, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Director, Callers.TenantPerCall, JobKind.Read, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Read, JobKind.Read, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 16)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Resumable, JobKind.Resumable, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, JobKind.Resumable, JobKind.Resumable, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, JobKind.Resumable, JobKind.Resumable, 0)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.OneProcess, JobKind.Resumable, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Director, Callers.TenantPerCall, JobKind.Read, null, 0)]
     public async Task Job_WhoseWorkerDies_TakesTheNextFreeSlot(
         TargetKind target, Callers callers, JobKind kind, JobKind? newerKind, int keys)
     {

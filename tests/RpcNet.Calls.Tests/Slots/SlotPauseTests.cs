@@ -4,20 +4,20 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>The waiting calls of a paused process don't hold up other callers.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotPauseTests
 {
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.TenantPerCall, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, null, 32)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Upload, 32)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.TenantPerCall, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.TenantPerCall, JobKind.Read, 0)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.OneProcess, JobKind.Converse, 0)]
-    [TierData(Tier.Sweep, TargetKind.Director, Callers.TenantPerCall, JobKind.Download, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, JobKind.Write, 0)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, null, 32)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, JobKind.Upload, 32)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, JobKind.Write, 0)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.TenantPerCall, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.TenantPerCall, JobKind.Read, 0)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.OneProcess, JobKind.Converse, 0)]
+    [TierData(Tier.Nightly, TargetKind.Director, Callers.TenantPerCall, JobKind.Download, 0)]
     public async Task Calls_WhileAnotherCallerIsPaused_AllSucceed(TargetKind target, Callers callers, JobKind? kind, int keys)
     {
         var options = FarmOptions.For(target, 2, 4, callers) with { Processes = 2, Keys = keys };

@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>Until a call has started, no stop, crash or restart of a worker fails it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotRestartTests
 {
     private const int Calls = 12;
@@ -25,9 +25,9 @@ public sealed class SlotRestartTests
 
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, false)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.TenantPerCall, true)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, false)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.TenantPerCall, true)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, false)]
     public Task WaitingCalls_WhenTheRemainingQueuesAreFull_KeepWaiting(TargetKind target, Callers callers, bool isKilled) =>
         CheckAsync(
             new(target, 2, 1, callers) { MaxWaiting = Calls / 2 },
@@ -40,11 +40,11 @@ public sealed class SlotRestartTests
 
     [Theory]
     [InlineData(TargetKind.Cluster, 1, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, 1, false)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Director, 0, true)]
-    [TierData(Tier.Sweep, TargetKind.Names, 0, false)]
-    [TierData(Tier.Sweep, TargetKind.Agents, 1, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, 1, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Director, 0, true)]
+    [TierData(Tier.Nightly, TargetKind.Names, 0, false)]
+    [TierData(Tier.Nightly, TargetKind.Agents, 1, true)]
     public Task WaitingCalls_WhenAllWorkersRestart_RunAfterwards(TargetKind target, int keys, bool isKilled) =>
         CheckAsync(new(target, 2, 1) { Keys = keys }, farm => RestartAllAsync(farm, isKilled));
 

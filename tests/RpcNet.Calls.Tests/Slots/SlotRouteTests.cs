@@ -6,7 +6,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>Waiting calls reach every server that can take them, and end if no server will.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotRouteTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class SlotRouteTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Call_InALargeCluster_FindsTheOnlyFreeSlot()
     {
         await using var d = await Deployment.StartAsync(22, SlotTests.Limit(1));

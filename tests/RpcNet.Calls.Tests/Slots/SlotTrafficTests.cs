@@ -4,7 +4,7 @@ using RpcNet.Calls.Tests.Support;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>A request above 64 KiB travels once, when it has a slot.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlotTrafficTests
 {
     private const int Running = 3;
@@ -13,16 +13,16 @@ public sealed class SlotTrafficTests
     [Theory]
     [InlineData(TargetKind.Cluster, Callers.OneProcess, 0, 70, false)]
     [InlineData(TargetKind.Address, Callers.TenantPerCall, 0, 70, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 0, 1024, false)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 0, 1024, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, 0, 70, true)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, 0, 200, false)]
-    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 16, 200, false)]
-    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, 0, 1024, false)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, 0, 200, false)]
-    [TierData(Tier.Sweep, TargetKind.Agents, Callers.ThreeProcesses, 16, 200, true)]
-    [TierData(Tier.Sweep, TargetKind.Names, Callers.ThreeProcesses, 0, 200, false)]
-    [TierData(Tier.Sweep, TargetKind.Director, Callers.OneProcess, 0, 200, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 0, 1024, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 0, 1024, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.ThreeProcesses, 0, 70, true)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.TenantPerCall, 0, 200, false)]
+    [TierData(Tier.Nightly, TargetKind.Cluster, Callers.OneProcess, 16, 200, false)]
+    [TierData(Tier.Nightly, TargetKind.Address, Callers.OneProcess, 0, 1024, false)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.OneProcess, 0, 200, false)]
+    [TierData(Tier.Nightly, TargetKind.Agents, Callers.ThreeProcesses, 16, 200, true)]
+    [TierData(Tier.Nightly, TargetKind.Names, Callers.ThreeProcesses, 0, 200, false)]
+    [TierData(Tier.Nightly, TargetKind.Director, Callers.OneProcess, 0, 200, true)]
     public async Task LargeRequest_ThatWaits_TravelsOnce(TargetKind target, Callers callers, int keys, int kib, bool isCold)
     {
         var sent = new SentBytes();

@@ -5,7 +5,7 @@ using RpcNet.Server;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>Only a stated MaxWaiting refuses calls that wait at their own client.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SurplusTests : TargetTests
 {
     private const string Limit = "RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/*";
@@ -14,8 +14,8 @@ public sealed class SurplusTests : TargetTests
     [InlineData(TargetKind.Address, null, 0)]
     [InlineData(TargetKind.Address, "1000", 200)]
     [InlineData(TargetKind.Cluster, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Director, null, 0)]
-    [TierData(Tier.Sweep, TargetKind.Agents, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Director, null, 0)]
+    [TierData(Tier.Nightly, TargetKind.Agents, null, 0)]
     public async Task Burst_AboveTheDefaultLimit_WaitsUnlessTheLimitIsStated(TargetKind target, string? maxWaiting, int refused)
     {
         await using var d = await Deployment.StartAsync(1, worker => worker.After = builder =>

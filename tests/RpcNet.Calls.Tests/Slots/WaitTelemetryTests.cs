@@ -17,7 +17,7 @@ public interface ITurnstile
 }
 
 /// <summary>Each wait is measured once, where it happens and however it ends. Each open call counts once.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 [CollectionDefinition(nameof(WaitTelemetryTests), DisableParallelization = true)]
 [Collection(nameof(WaitTelemetryTests))]
 public sealed class WaitTelemetryTests : IDisposable
@@ -29,10 +29,10 @@ public sealed class WaitTelemetryTests : IDisposable
     public void Dispose() => _listener.Dispose();
 
     [Theory]
-    [TierData(Tier.Sweep, TargetKind.Address, false)]
+    [TierData(Tier.Nightly, TargetKind.Address, false)]
     [InlineData(TargetKind.Cluster, true)]
     [InlineData(TargetKind.Agents, false)]
-    [TierData(Tier.Sweep, TargetKind.Director, true)]
+    [TierData(Tier.Nightly, TargetKind.Director, true)]
     public async Task Wait_OfEachKindOfCall_IsMeasuredOnce(TargetKind target, bool hasFilter)
     {
         await using var farm = await Farm.StartAsync(FarmOptions.For(target, workers: 2, slots: 1));
@@ -80,7 +80,7 @@ public sealed class WaitTelemetryTests : IDisposable
     }
 
     [Theory]
-    [TierData(Tier.Sweep, TargetKind.Address)]
+    [TierData(Tier.Nightly, TargetKind.Address)]
     [InlineData(TargetKind.Cluster)]
     public async Task Wait_ThroughARestartOfTheOnlyWorker_IsOneWait(TargetKind target)
     {

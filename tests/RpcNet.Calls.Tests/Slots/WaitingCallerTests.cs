@@ -9,7 +9,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Calls.Tests.Slots;
 
 /// <summary>A call runs as the user who began it, however long it waits. Tokens last 3 s, and jobs take 4 s.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
 {
     private const string Header = "authorization";
@@ -30,7 +30,7 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     public enum Fate { Stays, Ends, GetsAnotherUser }
 
     public static IEnumerable<TheoryDataRow<TargetKind, Check>> Checks =>
-        from target in TestRun.IsSweep ? Enum.GetValues<TargetKind>() : [TargetKind.Address, TargetKind.Cluster]
+        from target in TestRun.IsNightly ? Enum.GetValues<TargetKind>() : [TargetKind.Address, TargetKind.Cluster]
         from check in new[] { Check.Nobody, Check.Authenticator }
         select new TheoryDataRow<TargetKind, Check>(target, check);
 

@@ -28,7 +28,7 @@ public sealed class CompletionTests(OrdersServer server) : IClassFixture<OrdersS
 
     /// <summary>Runs the script in a real shell, as the Tab key does.</summary>
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Bash_CompletesAMethod()
     {
         Assert.SkipUnless(File.Exists("/bin/bash") && Environment.ProcessPath is not null, "There's no bash.");

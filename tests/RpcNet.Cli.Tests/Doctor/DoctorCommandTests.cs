@@ -44,7 +44,7 @@ public sealed class DoctorCommandTests : IDisposable
 
     /// <summary>A socket that swallows packets is what a client sees of a firewall.</summary>
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Udp_ThatIsBlocked()
     {
         Assert.SkipUnless(HasQuic, "No QUIC engine can be loaded on this machine.");

@@ -13,7 +13,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
 {
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
 
-    private static int Rounds => TestRun.IsSweep ? 5_000 : 40;
+    private static int Rounds => TestRun.IsNightly ? 5_000 : 40;
 
     [Theory]
     [InlineData("Time", "\"04.03.2026\"", "\"04.03.2026\". The order of day and month")]

@@ -3,7 +3,7 @@ using RpcNet.Balancing;
 namespace RpcNet.Cluster.Tests.Balancing;
 
 /// <summary>The same seeded workload runs with the health policy and without it. The worst seed counts.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PairedHealthTests
 {
     private const int Calls = 1500;

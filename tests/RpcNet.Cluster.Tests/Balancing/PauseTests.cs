@@ -3,7 +3,7 @@ using RpcNet.Balancing;
 namespace RpcNet.Cluster.Tests.Balancing;
 
 /// <summary>A worker that fails or refuses at once looks idle, but doesn't attract the calls.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PauseTests
 {
     private static readonly (CallOutcome, double) Job = (CallOutcome.Answered, 5);

@@ -172,7 +172,7 @@ public class ClusterClientTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Unary_100000CancelledFailedAndTimedOut_EveryCountIsZero()
     {
         await using var workers = await FakeWorkers.StartAsync(

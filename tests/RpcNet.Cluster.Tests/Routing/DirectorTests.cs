@@ -26,7 +26,7 @@ public sealed class DirectorTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Director_CutOffFromTheWorkers_ItsClientsGoOn()
     {
         await using var cluster = await RoutingCluster.StartAsync(Workers, RoutingCluster.Outsider);

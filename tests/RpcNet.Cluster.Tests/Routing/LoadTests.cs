@@ -16,7 +16,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Load_OfWorkersBeyondTheWatches_IsTakenForThatOfTheOthers()
     {
         string[] workers = ["a", "b", "c", "d", "e", "f"];

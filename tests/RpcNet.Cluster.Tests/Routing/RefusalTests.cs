@@ -5,7 +5,7 @@ using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Cluster.Tests.Routing;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RefusalTests
 {
     [Theory]

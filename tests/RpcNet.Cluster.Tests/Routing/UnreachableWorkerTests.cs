@@ -3,7 +3,7 @@ using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Cluster.Tests.Routing;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class UnreachableWorkerTests
 {
     [Theory]
@@ -25,7 +25,7 @@ public sealed class UnreachableWorkerTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Workers_AllSlowToConnect_OneGetsTheCall()
     {
         await using var cluster = await RoutingCluster.StartAsync(

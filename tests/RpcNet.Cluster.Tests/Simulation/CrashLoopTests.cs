@@ -5,9 +5,9 @@ namespace RpcNet.Cluster.Tests.Simulation;
 /// <summary>Processes that crash soon after they have joined, each under a new id, don't count against the majority that saw them crash.</summary>
 public class CrashLoopTests
 {
-    public static MatrixTheoryData<ClusterProfile, int> Splits { get; } = TestRun.IsSweep ? new(Enum.GetValues<ClusterProfile>(), [1, 2, 4]) : new([ClusterProfile.Lan], [1]);
+    public static MatrixTheoryData<ClusterProfile, int> Splits { get; } = TestRun.IsNightly ? new(Enum.GetValues<ClusterProfile>(), [1, 2, 4]) : new([ClusterProfile.Lan], [1]);
 
-    private static int Seeds => TestRun.IsSweep ? 50 : 1;
+    private static int Seeds => TestRun.IsNightly ? 50 : 1;
 
     [Theory]
     [InlineData(1, 0)]

@@ -5,7 +5,7 @@ namespace RpcNet.Cluster.Tests.Simulation;
 /// <summary>A member that answers keeps its id.</summary>
 public class DuplicateIdTests
 {
-    private static readonly int Seeds = TestRun.IsSweep ? 500 : 12;
+    private static readonly int Seeds = TestRun.IsNightly ? 500 : 12;
 
     public static MatrixTheoryData<int, int, QuorumRule> Cases { get; } = new([1, 2, 3, 12], [-60, 0, 60], Enum.GetValues<QuorumRule>());
 

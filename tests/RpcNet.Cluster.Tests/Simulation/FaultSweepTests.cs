@@ -5,14 +5,14 @@ namespace RpcNet.Cluster.Tests.Simulation;
 public class FaultSweepTests
 {
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public void Sweep_AFewSeeds_BreaksNoInvariant() => Sweep(seeds: 40, ticks: 4000);
 
     /// <summary>The first seeds of 16 blocks, which the parts of a sweep can share.</summary>
     public static TheoryData<int> Blocks => [.. Enumerable.Range(0, 16).Select(static block => (256 * block) + 1)];
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Blocks))]
     public void Sweep_AllSeeds_BreaksNoInvariant(int firstSeed) =>
         Sweep(seeds: 256, ticks: 5000, firstSeed);

@@ -2,17 +2,17 @@ using RpcNet.Testing.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public class HealingTests
 {
     /// <summary>No seed is left, so the two sides only know each other from before.</summary>
     [Theory]
     [InlineData(true, 1)]
-    [TierData(Tier.Sweep, true, 2)]
-    [TierData(Tier.Sweep, true, 3)]
+    [TierData(Tier.Nightly, true, 2)]
+    [TierData(Tier.Nightly, true, 3)]
     [InlineData(false, 1)]
-    [TierData(Tier.Sweep, false, 2)]
-    [TierData(Tier.Sweep, false, 3)]
+    [TierData(Tier.Nightly, false, 2)]
+    [TierData(Tier.Nightly, false, 3)]
     public void Partition_OfTheLastFourOfManyMembers_HealsInSeconds(bool othersLeft, int seed)
     {
         var simulation = new ClusterSimulation(new SimulationOptions { Nodes = 204, Seed = seed, ConvergedStart = true, CheckInvariants = false });

@@ -9,7 +9,7 @@ public class HostileMemberTests
     public static TheoryData<string> Attacks => [.. HostileMember.Attacks];
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Attacks))]
     public void Attack_OfThreeMembers_NeitherEvictsNorImpersonatesAnother(string attack) => Run([attack]);
 

@@ -4,7 +4,7 @@ using RpcNet.Testing.Simulation;
 namespace RpcNet.Cluster.Tests.Simulation;
 
 /// <summary>Tests the invariant checks: each mutant breaks one rule of the protocol and must be caught.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public class MutantTests
 {
     private const int MaxSeeds = 200;

@@ -27,7 +27,7 @@ public class NewcomerTests
     [Fact]
     public void Split_WithNewcomersOnEitherSideAtAnyMoment_TwoSidesNeverHaveTheQuorum()
     {
-        var seeds = Enumerable.Range(1, TestRun.IsSweep ? 2100 : 7);
+        var seeds = Enumerable.Range(1, TestRun.IsNightly ? 2100 : 7);
 
         var faults = seeds.Select(seed => FindFault(Split.Pick(seed))).OfType<string>().ToList();
 
@@ -38,7 +38,7 @@ public class NewcomerTests
     [Fact]
     public void Newcomers_ThatComeBackToAMemberAsItIsCutOff_AreNotAccepted()
     {
-        for (var lead = 0; lead < (TestRun.IsSweep ? 10 : 1); lead++)
+        for (var lead = 0; lead < (TestRun.IsNightly ? 10 : 1); lead++)
         {
             var simulation = Clusters.Form(3);
             var member = simulation.Nodes[0];

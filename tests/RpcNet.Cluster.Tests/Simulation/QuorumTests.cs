@@ -138,7 +138,7 @@ public class QuorumTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(16, 1, 40)]
     [InlineData(16, 2433, 2433)]
     [InlineData(80, 48, 51)]
@@ -146,7 +146,7 @@ public class QuorumTests
         Sweep(mostNodes, firstSeed, lastSeed);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(FaultSweepTests.Blocks), MemberType = typeof(FaultSweepTests))]
     public void HostsChangeSidesWhileNodesComeAndGo_ThousandsOfSeeds_TwoSidesNeverHaveTheQuorumAtOnce(int firstSeed) =>
         Sweep(16, firstSeed, firstSeed + 255);

@@ -5,7 +5,7 @@ using RpcNet.Testing.Simulation.Scenarios;
 namespace RpcNet.Cluster.Tests.Simulation;
 
 /// <summary>Member lists are true soon after a fault, however many members it took and whatever happened before.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public class RecoveryTests
 {
     public static MatrixTheoryData<QuorumRule, bool> Histories { get; } = new(Enum.GetValues<QuorumRule>(), [false, true]);
@@ -21,7 +21,7 @@ public class RecoveryTests
         var parameters = new ScenarioParameters(nodes, minutes, 0);
         var samples = new Samples();
 
-        for (var seed = TestRun.IsSweep ? 700 : 7; seed > 0; seed--)
+        for (var seed = TestRun.IsNightly ? 700 : 7; seed > 0; seed--)
         {
             scenario.Run(seed, parameters, samples);
         }

@@ -5,7 +5,7 @@ using RpcNet.Testing.Simulation;
 namespace RpcNet.Cluster.Tests.Simulation;
 
 /// <summary>The side with the quorum stops counting lost members, and no second majority comes of it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public class RetirementTests
 {
     public static MatrixTheoryData<ClusterProfile, bool> Replacements { get; } = new(Enum.GetValues<ClusterProfile>(), [false, true]);

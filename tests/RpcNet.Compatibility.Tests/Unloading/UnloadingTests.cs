@@ -15,7 +15,7 @@ public sealed class UnloadingTests
 
     [Theory]
     [InlineData("LoadAsync")]
-    [TierData(Tier.Sweep, "CallWithoutAHostAsync")]
+    [TierData(Tier.Nightly, "CallWithoutAHostAsync")]
     [InlineData("CallInATestHostAsync")]
     [InlineData("CallInAWebApplicationAsync")]
     public async Task Plugin_AfterItsWork_IsUnloaded(string work)
@@ -30,7 +30,7 @@ public sealed class UnloadingTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Plugin_WithOtherCachesInTheSerializer_WorksWithOneWarning()
     {
         if (!ChangedLibraries.AreLoaded)

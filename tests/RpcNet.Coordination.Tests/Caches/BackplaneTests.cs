@@ -23,7 +23,7 @@ public enum Change
     SyncSet,
 }
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BackplaneTests : IAsyncDisposable
 {
     private static readonly string[] All = ["a", "b", "c"];

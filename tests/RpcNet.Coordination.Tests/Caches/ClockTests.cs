@@ -37,7 +37,7 @@ public sealed class ClockTests
 
     /// <summary>FusionCache reads the process's clock, which only a preloaded library can move.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task TestsThatMoveTheClock_InAProcessWithLibfaketime_Pass()
     {
         var library = Directory.EnumerateDirectories("/usr/lib").Select(static d => $"{d}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
@@ -91,7 +91,7 @@ public sealed class ClockTests
     private sealed class OnlyWithLibfaketimeAttribute : TierAttribute
     {
         public override Tier? Choose(FoundTest test) =>
-            Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null ? null : Tier.Sweep;
+            Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null ? null : Tier.Nightly;
     }
 }
 

@@ -48,7 +48,7 @@ public sealed class OvertakenLoadTests
     ];
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Steps))]
     public Task Change_AtAnyStepOfALoad_IsNotUndoneByIt(Way way, Step step, bool hasSecondLevel) =>
         OvertakeInAllWaysAsync(way, step, hasSecondLevel);

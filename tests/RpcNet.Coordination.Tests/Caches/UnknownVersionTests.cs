@@ -4,7 +4,7 @@ using ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson;
 namespace RpcNet.Coordination.Tests.Caches;
 
 /// <summary>These tests hold with the supported FusionCache, and with a version that makes the backplane bypass the cache.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class UnknownVersionTests
 {
     private const string Library = "ZiggyCreatures.FusionCache";

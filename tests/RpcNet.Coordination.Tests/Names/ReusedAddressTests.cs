@@ -18,7 +18,7 @@ public interface IVisits
 }
 
 /// <summary>A member crashes, and a stranger with the same certificate gets its address.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ReusedAddressTests : IAsyncDisposable
 {
     private const string Stranger = "stranger";

@@ -9,14 +9,14 @@ using RpcNet.Transports;
 namespace RpcNet.Coordination.Tests.Scale;
 
 /// <summary>Counts connections and streams in virtual time. The output has the figures of design/internals/membership.md.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private readonly Members _members = new();
     private readonly ConcurrentQueue<ITransportConnection> _connections = new();
     private readonly ConcurrentQueue<double> _streams = new();
 
-    public static TheoryData<int> Sizes => TestRun.IsSweep ? [30, 60, 100] : [30];
+    public static TheoryData<int> Sizes => TestRun.IsNightly ? [30, 60, 100] : [30];
 
     private string? Holder => _members.Running.SingleOrDefault(m => _members.Get<IClusterMembership>(m).Local.HasTag("singleton", "Idle"));
 

@@ -1,7 +1,7 @@
 namespace RpcNet.Coordination.Tests.Singletons;
 
 /// <summary>Holders and voters that have missed or forgotten what happened to a lease.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ForgottenLeaseTests
 {
     public static MatrixTheoryData<int, string, int> Endings =>

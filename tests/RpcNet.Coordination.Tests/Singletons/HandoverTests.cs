@@ -11,7 +11,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Singletons;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class HandoverTests
 {
     /// <summary>The seed "a" has no seed itself, so it's alone for a while after a restart.</summary>

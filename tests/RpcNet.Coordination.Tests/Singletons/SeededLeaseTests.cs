@@ -3,7 +3,7 @@ using RpcNet.Cluster;
 namespace RpcNet.Coordination.Tests.Singletons;
 
 /// <summary>Accidents that follow each other before the cluster has recovered.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SeededLeaseTests
 {
     public static TheoryData<int> Seeds => new(TestRun.Seeds(fast: 4, slow: 300));

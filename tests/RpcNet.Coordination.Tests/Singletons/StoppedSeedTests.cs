@@ -3,7 +3,7 @@ using RpcNet.Cluster;
 namespace RpcNet.Coordination.Tests.Singletons;
 
 /// <summary>The only seed has stopped, and the two other members crash and restart, one after the other.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class StoppedSeedTests
 {
     private const int SeedsSilent = 3008;

@@ -11,10 +11,10 @@ public sealed class SuspendedHolderTests
     [Theory]
     [InlineData(Store.Quorum, 60, 0, false)]
     [InlineData(Store.Outside, 60, 0, true)]
-    [TierData(Tier.System, Store.Quorum, 13, 0, true)]
-    [TierData(Tier.System, Store.Quorum, 60, -3600, false)]
-    [TierData(Tier.System, Store.Outside, 13, 0, false)]
-    [TierData(Tier.System, Store.Outside, 60, -3600, true)]
+    [TierData(Tier.CI, Store.Quorum, 13, 0, true)]
+    [TierData(Tier.CI, Store.Quorum, 60, -3600, false)]
+    [TierData(Tier.CI, Store.Outside, 13, 0, false)]
+    [TierData(Tier.CI, Store.Outside, 60, -3600, true)]
     public async Task Holder_ThatWakesAfterATakeover_NeverClaimsTheLease(Store store, int seconds, int clockChange, bool isCutOff)
     {
         await using var jobs = await new JobCluster(store).StartAsync(holder: "b");
@@ -43,9 +43,9 @@ public sealed class SuspendedHolderTests
     [Theory]
     [InlineData(Store.Quorum, 3600, true)]
     [InlineData(Store.Outside, -3600, false)]
-    [TierData(Tier.System, Store.Quorum, -3600, false)]
-    [TierData(Tier.System, Store.Quorum, 8, false)]
-    [TierData(Tier.System, Store.Outside, 3600, false)]
+    [TierData(Tier.CI, Store.Quorum, -3600, false)]
+    [TierData(Tier.CI, Store.Quorum, 8, false)]
+    [TierData(Tier.CI, Store.Outside, 3600, false)]
     public async Task Holder_WhoseClockIsSet_DoubtsOnlyUntilTheStoreAnswers(Store store, int seconds, bool lacksAMember)
     {
         await using var jobs = await new JobCluster(store).StartAsync(holder: "b");

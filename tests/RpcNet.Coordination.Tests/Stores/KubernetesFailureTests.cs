@@ -9,7 +9,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Coordination.Tests.Stores;
 
 [Collection(nameof(Kubeconfig))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class KubernetesFailureTests : StoreTestBase
 {
     [Theory]
@@ -43,7 +43,7 @@ public sealed class KubernetesFailureTests : StoreTestBase
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Library_WithAnotherProtectedMethod_StillKeepsLeases()
     {
         if (!ChangedLibraries.AreLoaded)

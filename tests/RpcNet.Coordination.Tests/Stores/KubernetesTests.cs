@@ -7,7 +7,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Coordination.Tests.Stores;
 
 [Collection(nameof(Kubeconfig))]
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class KubernetesTests(KubernetesServer server) : LeaseStoreConformance, IClassFixture<KubernetesServer>
 {
     private readonly string _space = $"test-{Guid.NewGuid():N}";

@@ -7,7 +7,7 @@ using RpcNet.Hosting;
 
 namespace RpcNet.Coordination.Tests.Stores;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     : StoreTestBase, IClassFixture<PostgreSqlServer>, IAsyncLifetime
 {
@@ -243,7 +243,7 @@ public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("name", "demoted", false)]
     [InlineData("name", "demoted", true)]
     [InlineData("name", "silent", false)]

@@ -4,7 +4,7 @@ using RpcNet.Hosting;
 
 namespace RpcNet.Coordination.Tests.Stores;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PostgreSqlTests(PostgreSqlServer server) : LeaseStoreConformance, IClassFixture<PostgreSqlServer>
 {
     [Fact]

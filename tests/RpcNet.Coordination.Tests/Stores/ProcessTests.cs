@@ -9,7 +9,7 @@ namespace RpcNet.Coordination.Tests.Stores;
 public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("PostgreSQL", "Auto")]
     [InlineData("quorum", "Auto")]
     [InlineData("quorum", "Tcp")]

@@ -126,7 +126,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Sender_ThatFallsSilentJustAfterJoining_IsAGap(bool isPaused)
@@ -145,10 +145,10 @@ public sealed class TopicTests : IAsyncDisposable
 
     /// <summary>The members choose at random in each run.</summary>
     public static MatrixTheoryData<string, bool, int> LostSeeds =>
-        new(["stops", "dies", "freezes"], TestRun.IsSweep ? [false, true] : [false], Enumerable.Range(0, TestRun.IsSweep ? 5 : 1));
+        new(["stops", "dies", "freezes"], TestRun.IsNightly ? [false, true] : [false], Enumerable.Range(0, TestRun.IsNightly ? 5 : 1));
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(LostSeeds))]
     public async Task Sender_ThatDiesJustAfterJoining_IsAGapWithoutItsSeed(string seedEnd, bool seedHasTopic, int run)
     {
@@ -177,7 +177,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Seed_ThatStopsJustAfterAJoin_IsNoGap()
     {
         await StartAsync(12);
@@ -194,10 +194,10 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     public static IEnumerable<ITheoryDataRow> ShortLives => TestRun.Rows(new MatrixTheoryData<int, bool, double, bool>(
-        TestRun.IsSweep ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
+        TestRun.IsNightly ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(ShortLives))]
     public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap(int members, bool ranBefore, double downtime, bool moves)
     {
@@ -251,7 +251,7 @@ public sealed class TopicTests : IAsyncDisposable
     public static MatrixTheoryData<bool, string> KeptOutAndNewcomer => new([true, false], ["runs", "stops", "dies"]);
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(KeptOutAndNewcomer))]
     public async Task Newcomer_AndAMemberThatIsKeptOut_HearEachOther(bool keptOutSends, string senderEnd)
     {
@@ -333,7 +333,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(false, 0.5)]
     [InlineData(false, 12)]
     [InlineData(false, 90)]

@@ -14,7 +14,7 @@ public sealed class Alone;
 /// code, since async methods allocate more without optimization.
 /// </summary>
 [Collection("alone")]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class AllocationTests(ITestOutputHelper output)
 {
     private const int Batch = 200;

@@ -204,7 +204,7 @@ public sealed class CancellationTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task HundredThousandCancelledCalls_LeaveNothingBehind()
     {
         await using var fixture = await RpcFixture.StartAsync();

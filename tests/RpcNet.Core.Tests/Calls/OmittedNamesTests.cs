@@ -98,7 +98,7 @@ public sealed class OmittedNamesTests
         var random = new Random(3);
         var original = Write(Lines(33)).Payload;
         var marshaller = RpcMarshaller.Value<List<Line?>>();
-        for (var round = 0; round < (TestRun.IsSweep ? 50_000 : 500); round++)
+        for (var round = 0; round < (TestRun.IsNightly ? 50_000 : 500); round++)
         {
             var payload = original[..(random.Next(8) == 0 ? random.Next(1, original.Length) : ^0)];
             payload[random.Next(payload.Length)] = random.Next(4) == 0 ? (byte)0xC1 : (byte)random.Next(256);

@@ -6,7 +6,7 @@ namespace RpcNet.Core.Tests.Calls;
 
 /// <summary>The telemetry code of a call allocates nothing without a listener.</summary>
 [Collection("alone")]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class TelemetryAllocationTests
 {
     private static readonly RpcUnaryMethod<int, int> Method = new("telemetry", "Silent", RpcMarshaller.Value<int>(), RpcMarshaller.Value<int>());

@@ -195,7 +195,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task CallsThatBeginWhileItIsMade_ShareOneConnection()
     {
         for (var round = 0; round < 200; round++)

@@ -9,7 +9,7 @@ using RpcNet.Transports;
 namespace RpcNet.Core.Tests.Client;
 
 /// <summary>A server before 0.6 doesn't say how much room it has for the calls that wait behind open streams.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OldServerStreamTests
 {
     [Fact]

@@ -90,7 +90,7 @@ public sealed class RetryTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Server_LostForGoodWithAPauseTimeoutOfZero_TheCallFailsSoon()
     {
         await using var fixture = await RpcFixture.StartAsync(services: static map => map.AddService<IWhere>(new Here { Gate = new TaskCompletionSource<string>().Task }));

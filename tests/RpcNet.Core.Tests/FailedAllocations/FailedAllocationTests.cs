@@ -4,7 +4,7 @@ namespace RpcNet.Core.Tests.FailedAllocations;
 
 /// <summary>Fails each place that allocates a buffer in turn, while other calls are open on the same connection.</summary>
 [Collection("alone")]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class FailedAllocationTests(ITestOutputHelper output)
 {
     /// <summary>What the readers of the four lanes may keep after a burst, with room for the budget's rounding.</summary>
@@ -29,7 +29,7 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
         RunAsync(engine, hasSpares, compresses, isThorough: false);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Combinations))]
     public Task EachPlace_FailsInEachKindOfCall_OtherCallsGoOn(string engine, bool hasSpares, bool compresses) =>
         RunAsync(engine, hasSpares, compresses, isThorough: true);

@@ -10,7 +10,7 @@ public sealed class PanicsOnBadInputTests
     [Fact]
     public async Task RandomBytesOnEveryKindOfStream_LeaveTheServerServing()
     {
-        var rounds = TestRun.IsSweep ? 20_000 : 300;
+        var rounds = TestRun.IsNightly ? 20_000 : 300;
         var log = new LogRecorder();
         await using var fixture = await RpcFixture.StartAsync(loggers: log);
         var random = new Random(41);

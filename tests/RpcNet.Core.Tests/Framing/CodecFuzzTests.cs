@@ -4,10 +4,10 @@ using RpcNet.Serialization;
 
 namespace RpcNet.Core.Tests.Framing;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CodecFuzzTests(ITestOutputHelper output)
 {
-    private static int Rounds => TestRun.IsSweep ? 1_000_000 : 30_000;
+    private static int Rounds => TestRun.IsNightly ? 1_000_000 : 30_000;
 
     [Fact]
     public void Extension_Random_ReadsBackEqual()

@@ -9,7 +9,7 @@ using RpcNet.Messages;
 namespace RpcNet.Core.Tests.Messages;
 
 /// <summary>The codec of each built-in type agrees with Nerdbank.MessagePack on what it writes, reads and refuses.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BuiltInCodecsTests
 {
     private static readonly MessagePackSerializer Library = new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc);

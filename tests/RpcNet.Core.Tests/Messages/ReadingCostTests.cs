@@ -43,7 +43,7 @@ public sealed class ReadingCostTests
     [Fact]
     public void TableSizes_AreThoseOfTheRuntime()
     {
-        var sizes = KeyLimits.TableSizes.ToArray().Where(static size => TestRun.IsSweep || size < 1_000_000).ToList();
+        var sizes = KeyLimits.TableSizes.ToArray().Where(static size => TestRun.IsNightly || size < 1_000_000).ToList();
         Assert.Equal(sizes.Skip(1), sizes.SkipLast(1).Select(static size => new HashSet<byte>(size + 1).Capacity));
     }
 

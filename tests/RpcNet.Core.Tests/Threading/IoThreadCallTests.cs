@@ -5,7 +5,7 @@ namespace RpcNet.Core.Tests.Threading;
 
 /// <summary>Application code may run on an I/O thread of ngtcp2. Whatever it does there, other calls go on.</summary>
 /// <remarks>Connecting needs the thread pool, which the long computations of other tests can fill.</remarks>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 [Collection("alone")]
 public sealed class IoThreadCallTests
 {

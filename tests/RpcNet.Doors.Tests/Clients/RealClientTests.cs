@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Doors.Tests.Clients;
 
 /// <summary>Clients of other languages, which eng/setup/clients.sh fetches.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFixture>, IAsyncLifetime
 {
     private const int Limit = 180_000;
@@ -52,7 +52,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Grpcurl_NeedsNoProtoFile()
     {
         var grpcurl = Path.Combine(Clients, "conda/bin/grpcurl");
@@ -64,7 +64,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Grpcio_MakesEveryKindOfCall()
     {
         var python = Path.Combine(Clients, "conda/bin/python");
@@ -77,7 +77,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     public async Task GrpcJs_MakesEveryKindOfCall() => Assert.Equal(Expected, await RunAsync("node", "client.cjs", Gateway));
 
     [Fact(Timeout = Limit)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task OpenApiTypeScript_CompilesAndKeepsALong()
     {
         var site = store.Deployment.Front.Http;
@@ -89,7 +89,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Curl_CallsStreamsAndUploads()
     {
         var service = $"{store.Deployment.Front.Http.BaseAddress}doors.v1.Store";

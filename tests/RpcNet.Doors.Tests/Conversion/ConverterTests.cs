@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Doors.Tests.Conversion;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ConverterTests(ShelfFixture shelf) : IClassFixture<ShelfFixture>
 {
     /// <summary>The defaults of ASP.NET Core, with the documented differences that are options.</summary>

@@ -5,7 +5,7 @@ namespace Doors.Tests.Conversion;
 /// <summary>The tests count what the whole process allocates, so no others run beside them.</summary>
 [Collection(nameof(ExpansionTests))]
 [CollectionDefinition(nameof(ExpansionTests), DisableParallelization = true)]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output) : IClassFixture<ShelfFixture>
 {
     private const int MaxMessageBytes = 4 << 20;
@@ -32,7 +32,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
     [Theory(Timeout = 300_000)]
     [InlineData(false)]
-    [TierData(Tier.Sweep, true)]
+    [TierData(Tier.Nightly, true)]
     public Task Requests_ThatExpand_AreRefusedEarly_AndLeaveNothingBehind(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
         foreach (var shape in Shapes)
@@ -45,7 +45,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     });
 
     [Theory(Timeout = 300_000)]
-    [TierData(Tier.Sweep, false)]
+    [TierData(Tier.Nightly, false)]
     [InlineData(true)]
     public Task ShortRequests_ThatExpandAtTheSameTime_LeaveRoomForUsers(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {

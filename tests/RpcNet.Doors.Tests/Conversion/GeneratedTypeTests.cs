@@ -7,7 +7,7 @@ using RpcNet.Generators.Tests.Messages;
 namespace Doors.Tests.Conversion;
 
 /// <summary>Random values of random types. RPCNET_JSON_SEED chooses others.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class GeneratedTypeTests(GeneratedTypes generated, ITestOutputHelper output) : IClassFixture<GeneratedTypes>
 {
     private const int Rounds = 3;

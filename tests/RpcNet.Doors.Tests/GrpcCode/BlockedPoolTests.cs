@@ -2,7 +2,7 @@ namespace Doors.Tests.GrpcCode;
 
 [CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
 [Collection(nameof(BlockedPoolTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BlockedPoolTests
 {
     [Fact(Timeout = 90_000)]

@@ -17,7 +17,7 @@ namespace Doors.Tests.GrpcCode;
 /// One class with the platform's middleware and endpoint conventions, on Kestrel, on RpcNet and through the gateway. The cases state each
 /// outcome that differs from Kestrel's. docs/integrations/grpc.md lists the differences that change what a user writes.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ConventionTests
 {
     private const int Limit = 90_000;

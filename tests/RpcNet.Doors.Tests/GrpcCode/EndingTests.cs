@@ -9,7 +9,7 @@ using RpcNet.Server;
 namespace Doors.Tests.GrpcCode;
 
 /// <summary>A failure never looks like a success or like the end of a stream, to the caller or to the handler.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class EndingTests
 {
     private const int Limit = 90_000;
@@ -23,7 +23,7 @@ public sealed class EndingTests
     [InlineData(Way.Direct, "drain")]
     [InlineData(Way.Gateway, "drain")]
     [InlineData(Way.Gateway, "stop of the gateway")]
-    [TierData(Tier.Sweep, Way.Direct, "kill")]
+    [TierData(Tier.Nightly, Way.Direct, "kill")]
     [InlineData(Way.Gateway, "kill")]
     public async Task Call_WhoseHandlerReturnsWhenItIsCancelled_Fails(Way way, string cause)
     {

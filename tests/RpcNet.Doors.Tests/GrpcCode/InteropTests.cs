@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Doors.Tests.GrpcCode;
 
 /// <summary>The cases of gRPC's interop tests (doc/interop-test-descriptions.md) that need no cloud account, with their names and sizes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class InteropTests
 {
     private const int Limit = 90_000;

@@ -44,16 +44,16 @@ public sealed class FittingWorkTests
     public static TheoryData<int> Seeds { get; } = new(TestRun.Seeds(fast: 1, slow: 24));
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public Task Client_WithABurstOfLargeRequests_FailsNoCall() => Program_ThatFits_FailsNoCall("burst of large requests");
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Names))]
     public async Task Program_ThatFits_FailsNoCall(string name) => AssertOutcomes(await RunAsync(Programs[name]), "ok");
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Seeds))]
     public async Task Workload_WithTheBudget_IsNoWorseThanWithout(int seed)
     {

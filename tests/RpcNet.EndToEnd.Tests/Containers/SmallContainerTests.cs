@@ -13,7 +13,7 @@ public sealed class SmallContainerTests
         select new TheoryDataRow<string, string, int>(engine, kind, calls);
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Server_WithACacheAndMoreRequestsThanFit_AnswersThemAll()
     {
         var load = new Load("put", Calls: 150, 2 * MiB) { Clients = 10 };
@@ -22,16 +22,16 @@ public sealed class SmallContainerTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public Task Server_WithDownloadsThatAreReadLate_Survives() => SurviveAsync("Auto", "get-large", calls: 300, seconds: 2);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Cases))]
     public Task Server_WithSlowPeers_Survives(string engine, string kind, int calls) => SurviveAsync(engine, kind, calls, seconds: 8);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData(256, 100)]
     [InlineData(512, 260)]
     [InlineData(1024, 600)]
@@ -43,7 +43,7 @@ public sealed class SmallContainerTests
     }
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("web-put", 300)]
     [InlineData("web-put-stream", 1000)]
     [InlineData("web-get-stream", 1000)]

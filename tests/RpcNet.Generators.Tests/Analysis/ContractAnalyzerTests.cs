@@ -122,7 +122,7 @@ public sealed class ContractAnalyzerTests
     };
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Losses))]
     public async Task Message_ThatWouldLoseValues_IsDiagnosed(string types, string expected)
     {
@@ -131,7 +131,7 @@ public sealed class ContractAnalyzerTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(OfMessagePack))]
     public async Task Message_WithMessagePacksAttributes_IsDiagnosed(string types, bool isReferenced, string expected)
     {

@@ -10,7 +10,7 @@ public sealed class BuildTargetsTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [InlineData("", "", "Contracts/rpc.contract.json")]
     [InlineData("..\\api\\Bob's (v1).txt", "", "api/Bob's (v1).txt")]
     [InlineData("", "orders.contract.json", "Contracts/orders.contract.json")]

@@ -13,7 +13,7 @@ public sealed class VerdictTests
     private static readonly Lazy<ContractBaseline> s_new = new(() => GeneratedBaseline.ReadOrBuild(Changes.Compile(isNew: true), CancellationToken.None));
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public void Change_Compared_HasItsVerdict() => Assert.All(Changes.All, static (change, i) =>
     {
         var reports = ServiceComparer.Compare(s_old.Value, s_new.Value, $"s{i}").ConvertAll(static c => (c.Kind == ChangeKind.Safe ? "+" : "!") + c.Text);
@@ -32,7 +32,7 @@ public sealed class VerdictTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public void Value_SentBetweenVersions_ArrivesExactlyIfTheChangeIsAccepted()
     {
         Assembly[] versions = [Load(isNew: false), Load(isNew: true)];

@@ -9,7 +9,7 @@ using RpcNet.Generators.CodeFixes;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CodeFixTests
 {
     private const string Usings = """

@@ -3,7 +3,7 @@ using static RpcNet.Generators.Tests.CodeFixes.FixWorkspace;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ContractFixTests
 {
     private const string Token = "CancellationToken cancellationToken = default";
@@ -28,7 +28,7 @@ public sealed class ContractFixTests
     {
         var workspace = new FixWorkspace([Contract(before)]);
         Assert.Equal(Contract(after), (await workspace.FixAsync(scope: null))[0]);
-        if (TestRun.IsSweep)
+        if (TestRun.IsNightly)
         {
             await workspace.AssertReportsAsync();
         }
@@ -45,7 +45,7 @@ public sealed class ContractFixTests
         Assert.Contains(expected, (await new FixWorkspace([Contract(members)]).FixAsync())[0], StringComparison.Ordinal);
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Overloads_OfEveryForm_Build()
     {
         string[] returns = ["void", "int", "Task", "ValueTask<int>"];
@@ -65,12 +65,12 @@ public sealed class ContractFixTests
     }
 
     [Theory]
-    [TierData(Tier.Sweep, "RPCNET001")]
-    [TierData(Tier.Sweep, "RPCNET002")]
-    [TierData(Tier.Sweep, "RPCNET003")]
+    [TierData(Tier.Nightly, "RPCNET001")]
+    [TierData(Tier.Nightly, "RPCNET002")]
+    [TierData(Tier.Nightly, "RPCNET003")]
     [InlineData("RPCNET004")]
-    [TierData(Tier.Sweep, "RPCNET006")]
-    [TierData(Tier.Sweep, "RPCNET007")]
+    [TierData(Tier.Nightly, "RPCNET006")]
+    [TierData(Tier.Nightly, "RPCNET007")]
     public async Task PartialAndInherited_FixedFromAnyRule_Build(string rule)
     {
         var workspace = new FixWorkspace([

@@ -3,7 +3,7 @@ using static RpcNet.Generators.Tests.CodeFixes.FixWorkspace;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ContractUseTests
 {
     [Fact]

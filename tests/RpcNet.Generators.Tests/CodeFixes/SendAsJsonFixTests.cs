@@ -11,7 +11,7 @@ using RpcNet.Generators.Tests.Analysis;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SendAsJsonFixTests
 {
     private const string Source = """

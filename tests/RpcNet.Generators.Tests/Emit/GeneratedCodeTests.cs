@@ -36,7 +36,7 @@ public sealed class GeneratedCodeTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Names))]
     public void Output_WithEveryWarningOn_CompilesWithoutOne(string name)
     {

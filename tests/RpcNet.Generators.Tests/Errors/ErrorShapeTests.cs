@@ -10,7 +10,7 @@ using RpcNet.Testing;
 namespace RpcNet.Generators.Tests.Errors;
 
 /// <summary>An exception arrives with its message and data, or the build says that it won't.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ErrorShapeTests
 {
     private const string Head = "#pragma warning disable CS1591, CS9107, CS9113, CS9124\n" + AnalyzerHarness.Usings;
@@ -68,7 +68,7 @@ public sealed class ErrorShapeTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public Task Exception_OnARuntimeWithOtherFields_StillArrives() => new ChangedLibraries()
         .ChangeLiteral("RpcNet.Abstractions", "_message")
         .ChangeLiteral("RpcNet.Generators", "_paramName")
@@ -79,7 +79,7 @@ public sealed class ErrorShapeTests
     [InlineData(true)]
     public async Task Exception_OfAnyShape_ArrivesEqualOrHasAWarning(bool isForeign)
     {
-        var isAll = TestRun.IsSweep;
+        var isAll = TestRun.IsNightly;
         var cases = States.SelectMany((s, i) => Messages.Where((_, j) => isAll || i % Messages.Length == j).Select(m =>
             (Code: $"E(string sku, int count) : {m.Base} {{ public int Count {{ get; }} = count; {s.Code} {m.Code} }}", New: "new E(\"tea\", 3)", s.Warns)))
             .Concat(Classes).ToList();

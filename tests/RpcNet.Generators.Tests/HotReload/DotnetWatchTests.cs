@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RpcNet.Generators.Tests.HotReload;
 
 /// <summary>Edits a program that runs under the real dotnet watch, with the package's targets.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class DotnetWatchTests : IDisposable
 {
     private const string Started = "The program has started";

@@ -20,7 +20,7 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
             name => name.Contains(Environment.GetEnvironmentVariable("RPCNET_PACKAGE") ?? "", StringComparison.Ordinal))];
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Names))]
     public async Task TypeOfAPackage_Sent_ArrivesWholeOrHasADiagnostic(string package)
     {

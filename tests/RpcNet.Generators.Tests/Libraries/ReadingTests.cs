@@ -9,7 +9,7 @@ namespace RpcNet.Generators.Tests.Libraries;
 public sealed class ReadingTests
 {
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task AnyMethod_OfAPackageOrOfSourceWithErrors_IsFollowedWithoutAnException()
     {
         // Without their global usings, these files have errors, as code has while it's typed.

@@ -7,7 +7,7 @@ using RpcNet.Generators.Tests.Analysis;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>Whole declarations that the random ones don't cover. X is the message, and X1, X2 and so on are its parts.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class DeclarationTests
 {
     /// <summary>The declaration and a value. With [GenerateShape], the bytes are also compared with the library's.</summary>
@@ -57,7 +57,7 @@ public sealed class DeclarationTests
 
     [Theory]
     [InlineData(Home.Source)]
-    [TierData(Tier.Sweep, Home.OtherAssembly)]
+    [TierData(Tier.Nightly, Home.OtherAssembly)]
     [InlineData(Home.ReferenceAssembly)]
     public void Declaration_Sent_Arrives(Home home)
     {

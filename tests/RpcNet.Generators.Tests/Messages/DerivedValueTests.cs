@@ -8,7 +8,7 @@ using RpcNet.Generators.Tests.Analysis;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>A base type, a contract and a derived type, each in its own assembly.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class DerivedValueTests
 {
     private const string Contract = "[RpcService(\"s\")] public interface IZoo { Task Add(Animal[] all, CancellationToken t); }";

@@ -3,14 +3,14 @@ using RpcNet.Serialization;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>Declares random types, compiles them and sends random values.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class GeneratedTypeTests(ITestOutputHelper output)
 {
     public static TheoryData<int> Seeds => [.. AllSeeds];
 
     public static MatrixTheoryData<Home, int> Homes => new([Home.Source, Home.OtherAssembly], AllSeeds);
 
-    private static IEnumerable<int> AllSeeds => Enumerable.Range(1, TestRun.IsSweep ? 10 : 1);
+    private static IEnumerable<int> AllSeeds => Enumerable.Range(1, TestRun.IsNightly ? 10 : 1);
 
     [Theory]
     [MemberData(nameof(Homes))]

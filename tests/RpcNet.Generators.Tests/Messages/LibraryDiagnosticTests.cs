@@ -4,7 +4,7 @@ using RpcNet.Generators.Tests.Analysis;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>How many diagnostics the types of a package get, and where.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LibraryDiagnosticTests
 {
     private static readonly MetadataReference Library = CompiledMessages.Save(CompiledMessages.Emit(GeneratorHarness.Compile(GeneratorHarness.Parse("""

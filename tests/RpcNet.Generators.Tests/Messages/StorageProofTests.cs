@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>Each declaration gets the same verdict from its source and from its IL. X is the message, and X1 is its helper.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class StorageProofTests
 {
     private static readonly (string Source, string Value)[] Proven =

@@ -24,7 +24,7 @@ public sealed class AddedRuleTests
         [Places.NeedsRole("user")] static (text, _) => new(text),
     ];
 
-    public static TheoryData<string, string?, string?> Hosts => TestRun.IsSweep
+    public static TheoryData<string, string?, string?> Hosts => TestRun.IsNightly
         ? new(
             from environment in (string[])["Development", "Production"]
             from fallback in (string?[])[null, "Admins", "Anything", "Keys"]
@@ -37,7 +37,7 @@ public sealed class AddedRuleTests
     [MemberData(nameof(Hosts))]
     public async Task Rule_Added_AdmitsNobodyNew(string environment, string? fallback, string? standard)
     {
-        string[] keys = TestRun.IsSweep ? ["/M", "/*", "*"] : ["/M", "/*"];
+        string[] keys = TestRun.IsNightly ? ["/M", "/*", "*"] : ["/M", "/*"];
         var services = Enumerable.Range(0, Handlers.Length * Weight(keys.Length)).ToList();
         var rules = services.SelectMany(_ => keys.Index(), (s, key) => (Service: s, key.Index, Key: $"s{s:0000}{key.Item}", Digit: s / Weight(key.Index) % Values.Length))
             .Where(static r => r.Digit > 0).ToList();

@@ -93,7 +93,7 @@ public sealed class RegisteredRulesTests
 
         // CI takes other wrappers for each registration.
         var offset = Registrations.Keys.Concat(VagueRegistrations.Keys).ToList().IndexOf(registration);
-        foreach (var (wrapper, serve) in Wrappers.Where((_, i) => TestRun.IsSweep || (i + offset) % 3 == 0))
+        foreach (var (wrapper, serve) in Wrappers.Where((_, i) => TestRun.IsNightly || (i + offset) % 3 == 0))
         {
             await using var host = await StartAsync(rpc =>
             {

@@ -78,7 +78,7 @@ public sealed class RegistrationMatrixTests
             select (type, lifetime, hasFilter);
 
         // CI takes other cases for each way.
-        var step = TestRun.IsSweep ? 1 : 29;
+        var step = TestRun.IsNightly ? 1 : 29;
         var offset = 5 * Ways.Keys.ToList().IndexOf(way);
         foreach (var (type, lifetime, hasFilter) in cases.Where((_, i) => (i + offset) % step == 0))
         {

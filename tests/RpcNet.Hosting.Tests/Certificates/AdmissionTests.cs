@@ -228,7 +228,7 @@ public sealed class AdmissionTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task RevocationList_ThatExpiresWhileInUse_StaysInUseAndIsReported()
     {
         var stolen = _identities.Issue(Node);

@@ -20,14 +20,14 @@ public sealed class MisplacedSecretsTests
 
     public static TheoryData<string> Forms => [.. PastedSecret.All.Keys];
 
-    public static TheoryData<string> FormsOfTier => TestRun.IsSweep ? Forms : ["PEM", "Base64, PFX", "URL"];
+    public static TheoryData<string> FormsOfTier => TestRun.IsNightly ? Forms : ["PEM", "Base64, PFX", "URL"];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     private string Logged => string.Join('\n', _log.Entries.Select(static e => e.Text).Concat(_log.Exceptions));
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Forms))]
     public async Task Secret_InAllSettings_IsRefusedAtTheStart(string form)
     {
@@ -43,7 +43,7 @@ public sealed class MisplacedSecretsTests
     public async Task Secret_InEachSettingAlone_IsRefusedAtTheStart(string form)
     {
         var secret = PastedSecret.All[form];
-        foreach (var key in TestRun.IsSweep ? Refused : ["RpcNet:Certificates:Directory"])
+        foreach (var key in TestRun.IsNightly ? Refused : ["RpcNet:Certificates:Directory"])
         {
             _log.Clear();
             var output = await FailAsync(builder => builder.Configuration[key] = secret.Text);
@@ -91,7 +91,7 @@ public sealed class MisplacedSecretsTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("Xy3kQ9zLw2Rv/8mTn5Hb1JcF7dAe/0sGu4PiV6oKqWE=")]
     [InlineData("Xy3kQ9zLw2Rv+8mTn5Hb1JcF7dAe00sGu4PiV6oKqWE=")]
     public async Task RandomKey_InEachSettingAlone_IsNotInTheError(string secret)

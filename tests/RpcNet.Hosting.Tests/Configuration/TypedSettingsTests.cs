@@ -140,7 +140,7 @@ public sealed class TypedSettingsTests : IAsyncDisposable
             .ToArray();
         new Random(1).Shuffle(pairs);
         var crashes = new List<string>();
-        foreach (var pair in TestRun.IsSweep ? pairs : pairs[..20])
+        foreach (var pair in TestRun.IsNightly ? pairs : pairs[..20])
         {
             var e = await Record.ExceptionAsync(() => StartAsync(pair));
             if (e is not null && !(e is RpcNetStartupException && e.Message.Contains("RpcNet:", StringComparison.Ordinal)))

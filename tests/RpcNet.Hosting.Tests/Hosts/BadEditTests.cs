@@ -9,7 +9,7 @@ using RpcNet.Testing;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>A bad edit of a real file keeps the old values and says so. The next good edit applies.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class BadEditTests : IDisposable
 {
     private const string Good = """
@@ -31,14 +31,14 @@ public sealed class BadEditTests : IDisposable
     [InlineData(Good, null, "customers.json is missing", false)]
     [InlineData(": 3", ": 0", "MaxCalls", false)]
     [InlineData(": 9", ": 13", "Unlucky", false)]
-    [TierData(Tier.Sweep, Good, "", "isn't valid JSON", false)]
-    [TierData(Tier.Sweep, "\"gpu\"", "\"gpu\", \"ACME-1\": \"\"", "twice", false)]
-    [TierData(Tier.Sweep, "\"gpu\"", "[\"gpu\"]", "acme-1", false)]
-    [TierData(Tier.Sweep, "\"gpu\"", "\"gpu zone\"", "acme-1", false)]
-    [TierData(Tier.Sweep, "AllowedTags", "AllowedTag", "AllowedTag", false)]
-    [TierData(Tier.Sweep, ": 3", ": \"many\"", "MaxCalls", false)]
-    [TierData(Tier.Sweep, "MaxCalls", "MaxWaiting", "MaxCalls", false)]
-    [TierData(Tier.Sweep, "a/*", "b/*", "no such method", false)]
+    [TierData(Tier.Nightly, Good, "", "isn't valid JSON", false)]
+    [TierData(Tier.Nightly, "\"gpu\"", "\"gpu\", \"ACME-1\": \"\"", "twice", false)]
+    [TierData(Tier.Nightly, "\"gpu\"", "[\"gpu\"]", "acme-1", false)]
+    [TierData(Tier.Nightly, "\"gpu\"", "\"gpu zone\"", "acme-1", false)]
+    [TierData(Tier.Nightly, "AllowedTags", "AllowedTag", "AllowedTag", false)]
+    [TierData(Tier.Nightly, ": 3", ": \"many\"", "MaxCalls", false)]
+    [TierData(Tier.Nightly, "MaxCalls", "MaxWaiting", "MaxCalls", false)]
+    [TierData(Tier.Nightly, "a/*", "b/*", "no such method", false)]
     public async Task Edit_WithAMistake_ChangesNothing(string right, string? wrong, string reason, bool applicationIgnoresIt)
     {
         await File.WriteAllTextAsync(FilePath, Good);

@@ -12,7 +12,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>A server's certificate is replaced under load, over real QUIC: no call fails, and new connections see the new one.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CertificateRotationTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -13,7 +13,7 @@ namespace RpcNet.Hosting.Tests.Hosts;
 /// <summary>
 /// Clusters over real QUIC with the certificates that people have: they carry names and no addresses, and an intermediate issued them.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CompanyCertificateTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();

@@ -10,7 +10,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>Two projects on one developer's machine, each started in its own folder and with nothing configured about certificates.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class DevelopmentClusterTests : IAsyncDisposable
 {
     private readonly TempFolder _web = new();

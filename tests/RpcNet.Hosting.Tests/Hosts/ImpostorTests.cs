@@ -12,7 +12,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>Processes with valid certificates that aren't who they say they are, over real QUIC. They accept everyone and hide their own mistakes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ImpostorTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();

@@ -9,7 +9,7 @@ using RpcNet.Testing.InMemory;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>When a member says that it is ready, which is what an ordered rollout waits for.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class ReadinessTests
 {
     private readonly InMemoryNetwork _network = new();

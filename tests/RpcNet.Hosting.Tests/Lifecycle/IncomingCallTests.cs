@@ -9,7 +9,7 @@ using RpcNet.Testing;
 namespace RpcNet.Hosting.Tests.Lifecycle;
 
 /// <summary>Calls from other hosts run only between the application's start and its stop.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class IncomingCallTests
 {
     public static MatrixTheoryData<TargetKind, bool, bool> Balanced =>

@@ -5,7 +5,7 @@ using Nerdbank.MessagePack;
 namespace RpcNet.Serialization.Tests.Cost;
 
 /// <summary>Whatever keys a sender chooses, a collection is read in n log n steps or refused.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class CollectionCostTests
 {
     private const int Count = 600;
@@ -63,7 +63,7 @@ public sealed class CollectionCostTests
     private static void AssertCheap<T>(IRpcSerializer serializer, Keys keys) => Assert.All(typeof(T).GetProperties(), member =>
     {
         AssertCheap<T>(serializer, keys, member, Count);
-        if (TestRun.IsSweep)
+        if (TestRun.IsNightly)
         {
             AssertCheap<T>(serializer, keys, member, 10 * Count);
         }

@@ -25,7 +25,7 @@ public sealed class OptionalParametersTests
     ];
 
     [Theory(Timeout = 60_000)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]

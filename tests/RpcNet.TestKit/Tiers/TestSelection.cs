@@ -12,14 +12,14 @@ public sealed class TestSelection
     private readonly int _part = 1;
     private readonly int _parts = 1;
 
-    /// <param name="tiers">The value of RPCNET_TESTS, such as "system,release".</param>
+    /// <param name="tiers">The value of RPCNET_TESTS, such as "everyday,ci".</param>
     /// <param name="part">The value of RPCNET_PART, such as "2/4".</param>
     /// <param name="arguments">The command line. By default, a test that it names runs if CI would run it.</param>
     public TestSelection(string? tiers, string? part, string[] arguments)
     {
         if (string.IsNullOrEmpty(tiers))
         {
-            tiers = arguments.Intersect(NameFilters).Any() ? "ci" : "everyday";
+            tiers = arguments.Intersect(NameFilters).Any() ? "everyday,ci" : "everyday";
         }
 
         _tiers = [.. tiers.Split(',', StringSplitOptions.TrimEntries).SelectMany(ParseTiers)];
@@ -46,15 +46,9 @@ public sealed class TestSelection
     private static Tier[] ParseTiers(string name) => name.ToLowerInvariant() switch
     {
         "everyday" => [Tier.Everyday],
-        "system" => [Tier.System],
-        "release" => [Tier.Release],
-        "ci" => [Tier.Everyday, Tier.System, Tier.Release],
-
-        // A sweep repeats the earlier tiers, with more seeds and rows.
-        "sweep" => [Tier.Everyday, Tier.System, Tier.Release, Tier.Sweep],
-        "soak" => [Tier.Soak],
+        "ci" => [Tier.CI],
+        "nightly" => [Tier.Nightly],
         "all" => Enum.GetValues<Tier>(),
-        _ => throw new ArgumentException(
-            $"RPCNET_TESTS names '{name}'. It accepts everyday, system, release, ci, sweep, soak and all."),
+        _ => throw new ArgumentException($"RPCNET_TESTS names '{name}'. It accepts everyday, ci, nightly and all."),
     };
 }

@@ -6,15 +6,9 @@ public enum Tier
     /// <summary>Quick, needs only the SDK, and passes on a busy machine. A test without a tier belongs here.</summary>
     Everyday,
 
-    /// <summary>Processes, browsers, proxies, stores, floods, blocked pools, and further rows of matrices.</summary>
-    System,
+    /// <summary>Processes, browsers, proxies, stores, floods, packages, Native AOT, and further rows of matrices.</summary>
+    CI,
 
-    /// <summary>Released versions, Native AOT and packages.</summary>
-    Release,
-
-    /// <summary>The remaining combinations and scenarios, which CI has no time for.</summary>
-    Sweep,
-
-    /// <summary>Long runs that look for leaks and rare failures.</summary>
-    Soak,
+    /// <summary>What CI has no time for: the remaining combinations, and long runs that look for leaks.</summary>
+    Nightly,
 }

@@ -109,7 +109,7 @@ public sealed class FaultsTests
 
     /// <summary>A handshake takes three ways over the links; the node is killed at any point of those that it began or was asked for.</summary>
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Killed_DuringAHandshake_IsNoMemberForLong()
     {
         await using var cluster = await StartAsync(new LinkConditions { Latency = TimeSpan.FromMilliseconds(100) });

@@ -15,7 +15,7 @@ public sealed class IdleTests
     ];
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Ways))]
     public async Task Advance_WhileWorkGoesFromThreadToThread_WaitsForItsEnd(string way)
     {

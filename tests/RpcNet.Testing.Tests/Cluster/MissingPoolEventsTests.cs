@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.Testing.Tests.Cluster;
 
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 public sealed class MissingPoolEventsTests
 {
     [Fact]

@@ -59,7 +59,7 @@ public sealed class PausedCallTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [MemberData(nameof(Sides))]
     public async Task Pause_OfBothSides_FailsNoCall(string target, string longerSide)
     {

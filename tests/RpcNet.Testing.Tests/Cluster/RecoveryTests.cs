@@ -5,10 +5,10 @@ using RpcNet.Cluster;
 namespace RpcNet.Testing.Tests.Cluster;
 
 /// <summary>What the simulator shows for the protocol, with whole hosts and their connections.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RecoveryTests
 {
-    public static TheoryData<int, int> Outages => TestRun.IsSweep
+    public static TheoryData<int, int> Outages => TestRun.IsNightly
         ? new() { { 40, 19 }, { 40, 20 }, { 40, 37 }, { 40, 39 } }
         : new() { { 12, 10 } };
 
@@ -70,7 +70,7 @@ public sealed class RecoveryTests
         await cluster.KillAsync("n0");
 
         // A hundred killed hosts also take longer to end than any single step may.
-        foreach (var name in Enumerable.Range(3, TestRun.IsSweep ? 105 : 5).Select(i => $"n{i}"))
+        foreach (var name in Enumerable.Range(3, TestRun.IsNightly ? 105 : 5).Select(i => $"n{i}"))
         {
             cluster.Add(name, Configure, new RpcTestNodeOptions { Settings = { ["RpcNet:Cluster:Seeds:0"] = "n1:61000" } });
             await cluster.StartAsync(name);

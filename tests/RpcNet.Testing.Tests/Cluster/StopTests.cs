@@ -57,7 +57,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Wait_InABackgroundServiceWithOtherFields_EndsLaterWithAWarning()
     {
         if (!ChangedLibraries.AreLoaded)

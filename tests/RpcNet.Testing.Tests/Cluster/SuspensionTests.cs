@@ -7,7 +7,7 @@ using RpcNet.Testing.Tests.Support;
 namespace RpcNet.Testing.Tests.Cluster;
 
 /// <summary>A machine that is suspended, and one whose time of day is set.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SuspensionTests
 {
     private static readonly string[] Names = ["a", "b", "c", "d", "e"];
@@ -67,7 +67,7 @@ public sealed class SuspensionTests
     [InlineData(3600)]
     [InlineData(-3600)]
     [InlineData(3)]
-    [TierData(Tier.Sweep, -3)]
+    [TierData(Tier.Nightly, -3)]
     public async Task TimeOfDay_SetWhileCallsRun_HarmsNobody(int seconds)
     {
         await using var cluster = await StartAsync();

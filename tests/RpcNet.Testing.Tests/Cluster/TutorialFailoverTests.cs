@@ -14,11 +14,11 @@ public sealed class TutorialFailoverTests
 
     /// <summary>The same again and again while two threads keep the machine busy: what the cluster sees must not depend on it.</summary>
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Story_PlayedOftenOnABusyMachine_IsTheSameEachTime()
     {
         using var load = new BusyThreads(2);
-        var runs = TestRun.IsSweep ? 500 : 10;
+        var runs = TestRun.IsNightly ? 500 : 10;
         for (var run = 0; run < runs; run++)
         {
             await PlayAsync();

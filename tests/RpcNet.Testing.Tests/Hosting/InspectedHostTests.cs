@@ -9,7 +9,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Testing.Tests.Hosting;
 
 /// <summary>A host that a tool starts only to inspect it needs no deployment, and takes no part in one.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class InspectedHostTests : IDisposable
 {
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(2);
@@ -23,7 +23,7 @@ public sealed class InspectedHostTests : IDisposable
     [InlineData("Production", "")]
     [InlineData("Production", "${POD_IP}")]
     [InlineData("Development", "taken")]
-    [TierData(Tier.Sweep, "Production", "0.0.0.0:16000")]
+    [TierData(Tier.Nightly, "Production", "0.0.0.0:16000")]
     public async Task Build_GeneratesOpenApi_WithoutAPortOrACluster(string environment, string address)
     {
         using var taken = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));

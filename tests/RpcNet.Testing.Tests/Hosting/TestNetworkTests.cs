@@ -66,7 +66,7 @@ public sealed class TestNetworkTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Member_ThatNeedsOthersInProduction_IsHealthyAlone()
     {
         var app = Start(

@@ -69,7 +69,7 @@ public sealed class TemplatesTests
 
     /// <summary>Both generated, built and run from packages: minutes.</summary>
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Templates_Generated_BuildAndRun()
     {
         Needs.Scripts();

@@ -3,7 +3,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Transports.Tests.Conformance;
 
 /// <summary>An Ngtcp2 client and a System.Net.Quic server: two QUIC stacks that share no code.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2ToSystemNetQuicConformance : TransportConformance
 {
     private bool _serverMade;
@@ -27,7 +27,7 @@ public sealed class Ngtcp2ToSystemNetQuicConformance : TransportConformance
 }
 
 /// <summary>A System.Net.Quic client and an Ngtcp2 server.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SystemNetQuicToNgtcp2Conformance : TransportConformance
 {
     private bool _serverMade;

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace RpcNet.Transports.Tests.Conformance;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SystemNetQuicConformance : TransportConformance
 {
     protected override string Engine => "SystemNetQuic";

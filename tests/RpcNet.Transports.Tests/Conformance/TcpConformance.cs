@@ -4,7 +4,7 @@ using RpcNet.Testing.FaultProxy;
 namespace RpcNet.Transports.Tests.Conformance;
 
 [NotApplicable(nameof(Path_Rebinding_ConnectionGoesOn), "A connection of this engine can't change its address.")]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public class TcpConformance : TransportConformance
 {
     protected override string Engine => "Tcp";

@@ -3,7 +3,7 @@ using RpcNet.Transports.Tcp;
 namespace RpcNet.Transports.Tests.Conformance;
 
 /// <summary>The TCP engine as it runs on macOS, with this system's TLS 1.2.</summary>
-[InTheSweepBesideTls13]
+[NightlyBesideTls13]
 [NotApplicable(nameof(Process_Killed_ConnectionIsDeadWithinTheIdleTimeout), "The peer program doesn't have this engine.")]
 public sealed class Tls12Conformance : TcpConformance
 {
@@ -16,5 +16,5 @@ public sealed class Tls12Conformance : TcpConformance
     protected override ITransport CreateTransport() => new TcpTransport { Platform = Platform, AllowTls12 = true };
 
     /// <summary>On a system with TLS 1.3, the handshakes in Tls12Tests are enough for CI.</summary>
-    private sealed class InTheSweepBesideTls13Attribute() : TierAttribute(SystemTls.Current.HasTls13 ? Tier.Sweep : Tier.System);
+    private sealed class NightlyBesideTls13Attribute() : TierAttribute(SystemTls.Current.HasTls13 ? Tier.Nightly : Tier.CI);
 }

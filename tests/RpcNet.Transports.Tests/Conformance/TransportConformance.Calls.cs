@@ -10,7 +10,7 @@ public abstract partial class TransportConformance
     private const int ChunkBytes = 64 * 1024;
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(20, 64)]
     [InlineData(200, 16)]
     public async Task Calls_MadeWhileReadingStreams_AllFinish(int tasks, int chunks)
@@ -46,7 +46,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Calls_ResponseStreamsLeftUnread_DoNotHoldUpOthers()
     {
         const int Streams = 100;
@@ -76,7 +76,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Calls_RequestStreamsLeftUnread_DoNotHoldUpOthers()
     {
         const int Streams = 100;
@@ -106,7 +106,7 @@ public abstract partial class TransportConformance
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(1024)]
     [InlineData(8)]
     public async Task Calls_MoreThanAConnectionTakes_WaitWhateverTheirSize(int callsPerConnection)

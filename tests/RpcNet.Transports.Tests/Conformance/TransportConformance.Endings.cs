@@ -10,7 +10,7 @@ public abstract partial class TransportConformance
     protected virtual string? ProcessEngine => null;
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Process_Killed_ConnectionIsDeadWithinTheIdleTimeout()
     {
         var idle = TimeSpan.FromSeconds(2);
@@ -69,7 +69,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Load_ThousandsOfStreamsAtOnce_EachCarriesItsOwn()
     {
         const int Count = 3000;

@@ -30,15 +30,15 @@ public abstract partial class TransportConformance
     }
 
     [Fact(DisableParallelization = true)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public Task Load_ConnectionsComeAndGo_MemoryStaysFlat() => AssertConnectionsLeaveNothingAsync(300);
 
     [Fact(DisableParallelization = true)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public Task Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn() => AssertFailedConnectsLeaveNothingAsync(60);
 
     [Fact(DisableParallelization = true)]
-    [SoakIn(typeof(InMemoryConformance), typeof(Ngtcp2.Ngtcp2Conformance), typeof(TcpConformance), typeof(SystemNetQuicConformance))]
+    [NightlyIn(typeof(InMemoryConformance), typeof(Ngtcp2.Ngtcp2Conformance), typeof(TcpConformance), typeof(SystemNetQuicConformance))]
     public async Task Load_ThousandsOfConnects_MemoryStaysFlat()
     {
         _limit.CancelAfter(TimeSpan.FromMinutes(20));

@@ -15,7 +15,7 @@ public sealed class LongPathTests
     private static readonly TimeSpan s_delay = TimeSpan.FromMilliseconds(25);
 
     [Fact]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     public async Task Stream_OverARoundTripOf50Milliseconds_CarriesSeveralTimesItsFirstWindow()
     {
         Assert.SkipWhen(Ngtcp2Transport.UnsupportedReason is not null, Ngtcp2Transport.UnsupportedReason ?? "");

@@ -11,7 +11,7 @@ namespace RpcNet.Transports.Tests.FaultProxy;
 /// Bulk over a path of 20 ms each way that loses datagrams in both directions: intact, and within twice the time that the
 /// congestion control's formula predicts, √(3/(2p)) segments in flight (design/internals/transports.md). Minutes each, so they are soaks.
 /// </summary>
-[Tier(Tier.Soak)]
+[Tier(Tier.Nightly)]
 public sealed class LossyTransferTests
 {
     private const double SegmentPayload = 1400;

@@ -11,15 +11,15 @@ namespace RpcNet.Transports.Tests.Hostile;
 /// <summary>
 /// What strangers can send to a listener: it serves its other peers meanwhile, its memory stays bounded, and nothing brings it down.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public abstract class HostileListenerTests : IAsyncLifetime
 {
     private static readonly SslApplicationProtocol s_alpn = new("rpcnet-hostile/1");
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
     private ITransportListener? _listener;
 
-    /// <summary>The sweep sends two hundred times as much.</summary>
-    protected static int Scale { get; } = TestRun.IsSweep ? 200 : 1;
+    /// <summary>The nightly run sends two hundred times as much.</summary>
+    protected static int Scale { get; } = TestRun.IsNightly ? 200 : 1;
 
     protected abstract string? UnsupportedReason { get; }
 

@@ -11,7 +11,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Transports.Tests.Liveness;
 
 /// <summary>Silence that doesn't end. Only the client's idle timeout is short enough to be noticed within a test.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LastingSilenceTests : IConnectionHandler
 {
     private static readonly TimeSpan s_long = TimeSpan.FromHours(1);

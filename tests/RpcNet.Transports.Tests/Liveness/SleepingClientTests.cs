@@ -18,7 +18,7 @@ public sealed class SleepingClientTests
     private static CancellationToken Limit => TestContext.Current.CancellationToken;
 
     [Theory(Timeout = 90_000)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("Ngtcp2")]
     [InlineData("SystemNetQuic")]
     [InlineData("Tcp")]
@@ -30,10 +30,10 @@ public sealed class SleepingClientTests
 
     // One address can have half of MaxConnections.
     [Theory(Timeout = 90_000)]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("Tcp")]
-    [TierData(Tier.Sweep, "Ngtcp2")]
-    [TierData(Tier.Sweep, "SystemNetQuic")]
+    [TierData(Tier.Nightly, "Ngtcp2")]
+    [TierData(Tier.Nightly, "SystemNetQuic")]
     public Task FirstCall_WhileTheOldConnectionHasTheServersLastPlace_IsAnswered(string engine) => CallAfterSleepAsync(
         engine, new RpcServerOptions { MaxConnections = 2 }, clientPauseSeconds: 7, static _ => Task.Delay(TimeSpan.FromSeconds(5), Limit));
 

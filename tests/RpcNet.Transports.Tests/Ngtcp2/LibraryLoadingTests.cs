@@ -6,7 +6,7 @@ using RpcNet.Transports.Ngtcp2.Internal.Native;
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>Which copy of libngtcp2 a process loads. A folder in LD_LIBRARY_PATH stands in for the system's libraries.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LibraryLoadingTests : IDisposable
 {
     private const string Peer = "RpcNet.Transports.Peer";

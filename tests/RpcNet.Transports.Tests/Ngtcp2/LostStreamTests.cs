@@ -4,7 +4,7 @@ using RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LostStreamTests
 {
     [Theory]

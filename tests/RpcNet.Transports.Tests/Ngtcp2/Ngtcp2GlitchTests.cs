@@ -3,7 +3,7 @@ using RpcNet.Testing.FaultProxy;
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>Honest traffic with many frames that come too late to have an effect. libngtcp2 limits their rate from 1.15 on.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2GlitchTests
 {
     private const int Callers = 200;

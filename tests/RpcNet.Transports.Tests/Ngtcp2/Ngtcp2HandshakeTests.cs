@@ -6,7 +6,7 @@ using RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>Handshakes that start and don't complete.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2HandshakeTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);

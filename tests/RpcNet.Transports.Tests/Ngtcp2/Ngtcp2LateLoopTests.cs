@@ -6,7 +6,7 @@ using Stream = RpcNet.Transports.Ngtcp2.Internal.Connections.Stream;
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>An I/O thread that was delayed, by the machine or by a garbage collection.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2LateLoopTests
 {
     private const int Clients = 40;

@@ -4,7 +4,7 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2LossTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);

@@ -25,7 +25,7 @@ public sealed class Ngtcp2MovingTests
             RepeatAsync(() => ConnectAndTransferAsync(pair), stop.Token));
 
         var random = new Random(81);
-        for (var round = 1; round <= (TestRun.IsSweep ? 10_000 : 150) && !work.IsCompleted; round++)
+        for (var round = 1; round <= (TestRun.IsNightly ? 10_000 : 150) && !work.IsCompleted; round++)
         {
             foreach (var group in groups)
             {
@@ -143,9 +143,9 @@ public sealed class Ngtcp2MovingTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(true)]
-    [TierData(Tier.Sweep, false)]
+    [TierData(Tier.Nightly, false)]
     public async Task Threads_ByDefault_ComeWithTheLoadAndGoWithIt(bool oneStaysBusy)
     {
         await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { Processors = 4 });

@@ -24,12 +24,12 @@ public sealed class Ngtcp2SharedPortTests
     [InlineData(0, "0.0.0.0")]
     [InlineData(0, "::1")]
     [InlineData(0, "::")]
-    [TierData(Tier.Sweep, 1, "::")]
-    [TierData(Tier.Sweep, 4, "127.0.0.1")]
-    [TierData(Tier.Sweep, 4, "0.0.0.0")]
-    [TierData(Tier.Sweep, 4, "::1")]
-    [TierData(Tier.Sweep, 4, "::")]
-    [TierData(Tier.Sweep, 16, "0.0.0.0")]
+    [TierData(Tier.Nightly, 1, "::")]
+    [TierData(Tier.Nightly, 4, "127.0.0.1")]
+    [TierData(Tier.Nightly, 4, "0.0.0.0")]
+    [TierData(Tier.Nightly, 4, "::1")]
+    [TierData(Tier.Nightly, 4, "::")]
+    [TierData(Tier.Nightly, 16, "0.0.0.0")]
     [InlineData(16, "::")]
     public async Task Address_OnAnyNumberOfThreads_IsInUseUntilTheListenerEnds(int ioThreads, string address)
     {

@@ -1,6 +1,6 @@
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class Ngtcp2StressTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);

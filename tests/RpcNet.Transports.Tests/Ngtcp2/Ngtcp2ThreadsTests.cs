@@ -92,7 +92,7 @@ public sealed class Ngtcp2ThreadsTests
 }
 
 /// <summary>The conformance suite with several I/O threads on both sides.</summary>
-[Tier(Tier.Sweep)]
+[Tier(Tier.Nightly)]
 [NotApplicable(nameof(Process_Killed_ConnectionIsDeadWithinTheIdleTimeout), "The peer program doesn't have this engine.")]
 public sealed class Ngtcp2ThreadsConformance : Conformance.TransportConformance
 {

@@ -22,9 +22,9 @@ public sealed class OlderLibraryTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("*.Engine_WarnsOnce_* *.HandshakeSizeTests.* *.Streams_ResetBeforeTheirData_* *.Ngtcp2Conformance.AbortRead*")]
-    [TierData(Tier.Sweep, "*.Ngtcp2Conformance.* *.LostStream* *.SlowLineTests.*")]
+    [TierData(Tier.Nightly, "*.Ngtcp2Conformance.* *.LostStream* *.SlowLineTests.*")]
     public async Task Tests_WithTheSystemsLibrary_Pass(string methods)
     {
         Assert.SkipUnless(Ngtcp2Transport.IsSupported, Ngtcp2Transport.UnsupportedReason ?? "");
@@ -41,6 +41,6 @@ public sealed class OlderLibraryTests
     private static ProcessStartInfo WithSystemLibrary(string program, string[] arguments) =>
         new("dotnet", [Path.Combine(AppContext.BaseDirectory, $"{program}.dll"), .. arguments])
         {
-            Environment = { ["LD_PRELOAD"] = NgApi.Library, ["RPCNET_TESTS"] = "ci", ["RPCNET_PART"] = null },
+            Environment = { ["LD_PRELOAD"] = NgApi.Library, ["RPCNET_TESTS"] = "everyday,ci", ["RPCNET_PART"] = null },
         };
 }

@@ -63,7 +63,7 @@ public sealed class StopSendingScannerTests
     [Fact]
     public void Scan_MutatedFrames_FindsNoMoreThanFits()
     {
-        var rounds = TestRun.IsSweep ? 5_000_000 : 100_000;
+        var rounds = TestRun.IsNightly ? 5_000_000 : 100_000;
         var random = new Random(4);
         var packet = Bytes(
             "02 05 40 20 01 03 01 02 05 04 52 34 04 04 01 02 06 00 02 aa bb 0f 04 10 02 aa bb 10 01 11 04 01 05 08 01 1e"

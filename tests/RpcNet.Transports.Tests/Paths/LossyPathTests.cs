@@ -5,7 +5,7 @@ using RpcNet.Transports.Peer;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>With real losses, the side whose packets are lost leaves the lanes.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LossyPathTests
 {
     [Theory]

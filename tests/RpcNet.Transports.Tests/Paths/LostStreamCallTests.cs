@@ -5,7 +5,7 @@ using RpcNet.Transports.Peer;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>Calls that were given up never keep later calls from running.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class LostStreamCallTests
 {
     private const int Large = 600_000;
@@ -37,8 +37,8 @@ public sealed class LostStreamCallTests
 
     [Theory]
     [InlineData("response")]
-    [TierData(Tier.Sweep, "request")]
-    [TierData(Tier.Sweep, "stream")]
+    [TierData(Tier.Nightly, "request")]
+    [TierData(Tier.Nightly, "stream")]
     public async Task Calls_AfterManyHaveTimedOutOnASlowLine_Succeed(string kind)
     {
         await using var service = await ProxiedService.StartAsync();
@@ -47,7 +47,7 @@ public sealed class LostStreamCallTests
         var impatient = service.Client.WithTimeout(TimeSpan.FromMilliseconds(200));
         await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
         {
-            for (var i = 0; i < (TestRun.IsSweep ? 50 : 15); i++)
+            for (var i = 0; i < (TestRun.IsNightly ? 50 : 15); i++)
             {
                 var fault = await Assert.ThrowsAsync<RpcFaultException>(() => CallAsync(impatient, kind));
                 Assert.Equal(RpcStatusCode.DeadlineExceeded, fault.Status);

@@ -4,7 +4,7 @@ using static RpcNet.Transports.Tests.Paths.IsolatedPeer;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>Whatever a connection has learned about its path can become false. Calls must never hang on it.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class PathChangeTests
 {
     private const int EthernetMtu = 1500;
@@ -106,7 +106,7 @@ public sealed class PathChangeTests
     // CI has each change once for each engine, with varying kinds of call. A stream shows that a connection ends.
     private static IEnumerable<(string, string, string)> CreateCases()
     {
-        var isSweep = TestRun.IsSweep;
+        var isNightly = TestRun.IsNightly;
         string[] engines = ["Ngtcp2+Tcp", "SystemNetQuic+Tcp", "Tcp"];
         return
             from engine in engines
@@ -114,9 +114,9 @@ public sealed class PathChangeTests
             where engine != "Tcp" || !change.Item.Contains("udp", StringComparison.Ordinal)
 
             // It takes half a minute, and TCP can't carry the call anyway.
-            where isSweep || (engine, change.Item) is not ("Tcp", "drop-large-batches")
+            where isNightly || (engine, change.Item) is not ("Tcp", "drop-large-batches")
             from kind in s_kinds.Index()
-            where isSweep || kind.Index == change.Index % s_kinds.Length || (change.Item, kind.Item) is ("mtu-1000", "stream")
+            where isNightly || kind.Index == change.Index % s_kinds.Length || (change.Item, kind.Item) is ("mtu-1000", "stream")
             select (engine, change.Item, kind.Item);
     }
 }

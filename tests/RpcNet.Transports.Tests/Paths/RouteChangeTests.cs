@@ -3,7 +3,7 @@ using static RpcNet.Transports.Tests.Paths.IsolatedPeer;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>A VPN comes up: new sockets get another local address, and the old address no longer works.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class RouteChangeTests
 {
     private const string Server = "10.1.0.1";
@@ -19,10 +19,10 @@ public sealed class RouteChangeTests
     [InlineData("Ngtcp2+Tcp+Later", OldPath.DropsOnTheWay, 4)]
     [InlineData("SystemNetQuic", OldPath.DropsOnTheWay, 0)]
     [InlineData("SystemNetQuic+Tcp+Later", OldPath.DropsOnTheWay, 4)]
-    [TierData(Tier.Sweep, "Ngtcp2", OldPath.IsBlockedLocally, 0)]
-    [TierData(Tier.Sweep, "Ngtcp2", OldPath.LosesItsAddress, 0)]
-    [TierData(Tier.Sweep, "SystemNetQuic", OldPath.IsBlockedLocally, 0)]
-    [TierData(Tier.Sweep, "SystemNetQuic", OldPath.LosesItsAddress, 0)]
+    [TierData(Tier.Nightly, "Ngtcp2", OldPath.IsBlockedLocally, 0)]
+    [TierData(Tier.Nightly, "Ngtcp2", OldPath.LosesItsAddress, 0)]
+    [TierData(Tier.Nightly, "SystemNetQuic", OldPath.IsBlockedLocally, 0)]
+    [TierData(Tier.Nightly, "SystemNetQuic", OldPath.LosesItsAddress, 0)]
     public async Task RunningCalls_AfterTheRouteHasChanged_GoOn(string engine, OldPath path, int secondsWithoutRoute)
     {
         var change = $"{Break(path)} && {{ (sleep {secondsWithoutRoute}; {RouteFrom(New)}) & }}";
@@ -35,7 +35,7 @@ public sealed class RouteChangeTests
     [Theory]
     [InlineData(OldPath.DropsOnTheWay)]
     [InlineData(OldPath.IsBlockedLocally)]
-    [TierData(Tier.Sweep, OldPath.LosesItsAddress)]
+    [TierData(Tier.Nightly, OldPath.LosesItsAddress)]
     public async Task TcpCalls_AfterTheRouteHasChanged_GetANewConnectionBeforeTheIdleTimeout(OldPath path)
     {
         var output = await RunAsync(s_setUp, "call-patiently", "Tcp", Server, $"{RouteFrom(New)} && {Break(path)}");

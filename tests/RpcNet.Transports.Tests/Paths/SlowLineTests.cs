@@ -3,12 +3,12 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>The load test's command <c>bottlenecks</c> measures many more lines, beside TCP.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SlowLineTests
 {
     // CUBIC loses less than 10 % here. A sender that ignores the losses, or BBR in its start phase, loses about half.
     [Theory]
-    [TierData(Tier.Sweep, 1, 1_000_000)]
+    [TierData(Tier.Nightly, 1, 1_000_000)]
     [InlineData(15, 60_000)]
     public async Task Calls_WithTheDefaultCongestionControl_DoNotFloodTheLine(int calls, int bytes)
     {
@@ -27,11 +27,11 @@ public sealed class SlowLineTests
     // The library's clock stands still during a silence, and its pacing depends on that clock.
     [Theory]
     [InlineData(Ngtcp2CongestionControl.Auto, true, true)]
-    [TierData(Tier.Sweep, Ngtcp2CongestionControl.Auto, true, false)]
-    [TierData(Tier.Sweep, Ngtcp2CongestionControl.Auto, false, true)]
-    [TierData(Tier.Sweep, Ngtcp2CongestionControl.Bbr, true, true)]
-    [TierData(Tier.Sweep, Ngtcp2CongestionControl.Bbr, true, false)]
-    [TierData(Tier.Sweep, Ngtcp2CongestionControl.Bbr, false, true)]
+    [TierData(Tier.Nightly, Ngtcp2CongestionControl.Auto, true, false)]
+    [TierData(Tier.Nightly, Ngtcp2CongestionControl.Auto, false, true)]
+    [TierData(Tier.Nightly, Ngtcp2CongestionControl.Bbr, true, true)]
+    [TierData(Tier.Nightly, Ngtcp2CongestionControl.Bbr, true, false)]
+    [TierData(Tier.Nightly, Ngtcp2CongestionControl.Bbr, false, true)]
     public async Task PacedStream_AfterAnOutage_GoesOn(Ngtcp2CongestionControl control, bool cutsRequests, bool cutsAnswers)
     {
         var engine = ProxiedService.CreateNgtcp2(control);

@@ -26,7 +26,7 @@ public sealed class TranslatedAddressTests
         Assert.Equal(isPrivate, TranslatedAddresses.IsPrivate(IPAddress.Parse(address)));
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("Ngtcp2+Tcp", "10.96.0.1", "10.1.0.1")]
     [InlineData("Ngtcp2+Tcp+Later", "fd00:96::1", "fd00:1::1")]
     [InlineData("SystemNetQuic+Tcp+Later", "10.96.0.1", "10.1.0.1")]
@@ -38,7 +38,7 @@ public sealed class TranslatedAddressTests
     }
 
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData("Ngtcp2+Tcp+Later", "10.1.0.1", "10.1.0.1")]
     [InlineData("Ngtcp2+Tcp+Later", "203.0.113.7", "10.1.0.1")]
     [InlineData("Ngtcp2", "10.96.0.1", "10.1.0.1")]
@@ -51,7 +51,7 @@ public sealed class TranslatedAddressTests
     }
 
     [Fact]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     public async Task Service_ThatDropsTcp_IsCalledByQuic()
     {
         var setUp = $"{Translate("10.96.0.1", "10.1.0.1")} && {Drop("meta l4proto tcp")}";

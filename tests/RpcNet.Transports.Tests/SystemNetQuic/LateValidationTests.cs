@@ -53,7 +53,7 @@ public sealed class LateValidationTests
 
     /// <summary>If this test fails, the process dies.</summary>
     [Theory]
-    [Tier(Tier.System)]
+    [Tier(Tier.CI)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Certificate_AcceptedAfterTheConnectionEnded_IsIgnored(bool byServer)

@@ -16,7 +16,7 @@ namespace RpcNet.Transports.Tests.SystemNetQuic;
 [SupportedOSPlatform("windows")]
 [CollectionDefinition(nameof(MsQuicParametersTests), DisableParallelization = true)]
 [Collection(nameof(MsQuicParametersTests))]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MsQuicParametersTests
 {
     private const int RetryPacket = 0xf0;

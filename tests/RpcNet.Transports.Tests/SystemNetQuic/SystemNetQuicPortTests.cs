@@ -6,7 +6,7 @@ using RpcNet.Testing;
 namespace RpcNet.Transports.Tests.SystemNetQuic;
 
 /// <summary>Who may have a port: msquic would share it with strangers.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class SystemNetQuicPortTests
 {
     private const int SolSocket = 1, SoReusePort = 15;

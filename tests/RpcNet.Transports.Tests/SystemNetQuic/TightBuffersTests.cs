@@ -11,7 +11,7 @@ namespace RpcNet.Transports.Tests.SystemNetQuic;
 /// <summary>
 /// msquic's buffers, which the budget doesn't see. A write that ends on a path which loses every packet is in the send buffer.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]

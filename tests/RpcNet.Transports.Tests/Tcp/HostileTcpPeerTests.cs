@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Tests.Tcp;
 
 /// <summary>Peers that break the framing, or send much and read nothing. The listener serves others meanwhile.</summary>
 [TestClass(DisableParallelization = true)]
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class HostileTcpPeerTests : IAsyncLifetime
 {
     private const int StreamLimit = 4;
@@ -103,7 +103,7 @@ public sealed class HostileTcpPeerTests : IAsyncLifetime
     {
         var random = new Random(3);
         var ends = new Dictionary<TransportError, int>();
-        var rounds = TestRun.IsSweep ? 200 : 50;
+        var rounds = TestRun.IsNightly ? 200 : 50;
         for (var i = 0; i < rounds; i++)
         {
             var (peer, accepted) = await ConnectRawAsync();

@@ -19,6 +19,6 @@ public abstract class WebSocketConformance(HttpProtocols protocols) : TcpConform
     private sealed class OnlyClosingInCiAttribute : TierAttribute
     {
         public override Tier? Choose(FoundTest test) =>
-            test.Method.Name.StartsWith("Close", StringComparison.Ordinal) ? Tier.System : Tier.Sweep;
+            test.Method.Name.StartsWith("Close", StringComparison.Ordinal) ? Tier.CI : Tier.Nightly;
     }
 }

@@ -3,7 +3,7 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Core.Tests.Server.Overload;
 
 /// <summary>The same arrivals run with control and without. To run other seeds, set RPCNET_SEEDS.</summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class OverloadControllerTests
 {
     /// <summary>For each rule, a workload that misses a target without it.</summary>
@@ -48,7 +48,7 @@ public sealed class OverloadControllerTests
     public void Overload_ThatIsPlain_KeepsMostOfTheCapacity(string workload) => AssertNoMiss(workload, TestRun.Seeds(fast: 2, slow: 40));
 
     [Theory]
-    [Tier(Tier.Sweep)]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Ambiguous))]
     public void Overload_ThatIsAmbiguous_IsNeverHarmedAndMostlyHelped(string workload)
     {

@@ -9,7 +9,7 @@ namespace Doors.Tests.Http.SideBySide;
 /// A mapped contract answers as a minimal API does. A case with several outcomes states a difference. docs/integrations/http.md
 /// lists the differences that change what a user writes.
 /// </summary>
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixture>
 {
     private const int Limit = 90_000;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Doors.Tests.Http.SideBySide;
 
-[Tier(Tier.System)]
+[Tier(Tier.CI)]
 public sealed class StoppingTests
 {
     [Theory(Timeout = 90_000)]
