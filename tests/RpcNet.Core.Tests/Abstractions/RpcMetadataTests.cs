@@ -1,4 +1,4 @@
-namespace RpcNet.Abstractions.Tests;
+namespace RpcNet.Core.Tests.Abstractions;
 
 public sealed class RpcMetadataTests
 {

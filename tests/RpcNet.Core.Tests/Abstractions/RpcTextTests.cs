@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 
-namespace RpcNet.Abstractions.Tests;
+namespace RpcNet.Core.Tests.Abstractions;
 
 public sealed class RpcTextTests
 {
