@@ -4,12 +4,13 @@ using System.Net.Security;
 using RpcNet.Testing;
 using RpcNet.Transports;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>
 /// A peer that has completed the handshake and then attacks (interop/go/hostile, a quic-go that breaks the protocol on purpose):
 /// the listener ends its connection or bears it, serves the others meanwhile, and its memory stays bounded.
 /// </summary>
+[Tier(Tier.CI)]
 public sealed class HostilePeerTests(CertificateFiles files) : IClassFixture<CertificateFiles>
 {
     private const string Alpn = "rpcnet-hostile/1";

@@ -1,6 +1,6 @@
 using RpcNet;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>What the client in another language calls.</summary>
 [RpcService("interop.v1.Probe")]

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using RpcNet.Transports;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>Accepts every connection of a listener and echoes every stream of it, until it is disposed.</summary>
 internal sealed class EchoServer : IAsyncDisposable

@@ -3,12 +3,13 @@ using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Transports;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>
 /// The client of rpcnet/1 in interop/go/rpcclient, written in Go from design/wire-protocol.md alone, against a server of each
 /// engine.
 /// </summary>
+[Tier(Tier.CI)]
 public sealed class WireProtocolTests(CertificateFiles files) : IClassFixture<CertificateFiles>
 {
     private static readonly (string Scenario, string Printed)[] s_scenarios =

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>A peer of another language as a process: an echo over quic-go or quiche, or the client of rpcnet/1 in Go.</summary>
 internal sealed class PeerProcess : IAsyncDisposable

@@ -1,7 +1,7 @@
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>RpcNet's own engines by name.</summary>
 internal static class Engines

@@ -5,9 +5,10 @@ using RpcNet.Testing;
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>Handshake, ALPN, certificate and echo between each engine and stacks that neither is built on, both ways.</summary>
+[Tier(Tier.CI)]
 public sealed class EchoTests(CertificateFiles files) : IClassFixture<CertificateFiles>
 {
     private const string Alpn = "rpcnet-interop/1";

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Testing;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>The test certificates as PEM files, for peers of other languages.</summary>
 public sealed class CertificateFiles : IDisposable

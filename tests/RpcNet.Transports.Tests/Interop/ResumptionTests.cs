@@ -4,9 +4,10 @@ using RpcNet.Testing;
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 /// <summary>A client over quic-go that returns with a session ticket. Only the ngtcp2 engine issues any.</summary>
+[Tier(Tier.CI)]
 public sealed class ResumptionTests(CertificateFiles files) : IClassFixture<CertificateFiles>
 {
     private static readonly SslApplicationProtocol s_alpn = new("rpcnet-resume/1");

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace RpcNet.Interop.Tests;
+namespace RpcNet.Transports.Tests.Interop;
 
 internal sealed class InteropProbe(Action beginDrain) : IInteropProbe
 {
