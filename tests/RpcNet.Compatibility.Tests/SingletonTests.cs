@@ -1,5 +1,5 @@
+using RpcNet.Cluster.Tests.Coordination.Stores;
 using RpcNet.Compatibility.Tests.Support;
-using RpcNet.Coordination.Tests.Stores;
 
 namespace RpcNet.Compatibility.Tests;
 

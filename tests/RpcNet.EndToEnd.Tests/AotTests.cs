@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using RpcNet.Coordination.Tests.Stores;
+using RpcNet.Cluster.Tests.Coordination.Stores;
 
 namespace RpcNet.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using Microsoft.Data.Sqlite;
-using RpcNet.Coordination.Tests.Stores;
+using RpcNet.Cluster.Tests.Coordination.Stores;
 using Shop.Jobs;
 
 namespace RpcNet.Shop.Tests;

@@ -5,8 +5,21 @@ namespace RpcNet.TestKit;
 /// <summary>Waits for what other threads or processes bring about, and fails the test at a generous limit.</summary>
 public static class Eventually
 {
-    /// <summary>Applies to the whole test project, so only a module initializer may set it.</summary>
-    public static Patience Patience { get; set; } = new();
+    /// <summary>The patience of the running test. Only a module initializer may set it, for the whole test project.</summary>
+    public static Patience Patience
+    {
+        get
+        {
+            var testClass = TestContext.Current.TestClass?.TestClassName ?? "";
+            var ofFolder = PatienceByNamespace.FirstOrDefault(pair => testClass.StartsWith($"{pair.Key}.", StringComparison.Ordinal));
+            return ofFolder.Value ?? field;
+        }
+
+        set;
+    } = new();
+
+    /// <summary>For folders whose tests need another patience than their project. Only a module initializer may add one.</summary>
+    public static Dictionary<string, Patience> PatienceByNamespace { get; } = [];
 
     public static TimeSpan Limit => Patience.Limit;
 

@@ -1,9 +1,0 @@
-using Microsoft.Extensions.Hosting;
-
-namespace RpcNet.Coordination.Tests.Support;
-
-/// <summary>A job that only holds its lease.</summary>
-internal class Idle : BackgroundService
-{
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
-}
