@@ -1,6 +1,0 @@
-namespace RpcNet.Calls.Tests.Support;
-
-/// <summary>The methods of <see cref="IExchange"/> with a declared error.</summary>
-[RpcService("tests.calls.DeclaringExchange")]
-[RpcError<OutOfStockException>]
-public interface IDeclaringExchange : IExchange;

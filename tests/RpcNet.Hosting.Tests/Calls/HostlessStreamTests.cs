@@ -1,0 +1,220 @@
+using System.Net;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.Client;
+using RpcNet.Hosting.Tests.Calls.Slots;
+using RpcNet.Memory;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Testing.InMemory;
+using RpcNet.Transports;
+
+namespace RpcNet.Hosting.Tests.Calls;
+
+[RpcService("tests.calls.Feeds")]
+public interface IFeeds
+{
+    IAsyncEnumerable<int> FollowAsync(CancellationToken cancellationToken = default);
+
+    Task<int> StoreAsync(byte[] data);
+
+    [RpcConcurrencyLimit(1)]
+    Task<int> StoreInTurnAsync(byte[] data);
+}
+
+/// <summary>Many open streams at servers without a host, whose listeners have the default options.</summary>
+[Tier(Tier.CI)]
+public sealed class HostlessStreamTests : IAsyncDisposable
+{
+    private const int DefaultLimit = 1024;
+
+    private static readonly byte[] Large = new byte[20_000];
+
+    private readonly InMemoryNetwork _network = new();
+    private readonly Stack<IAsyncDisposable> _owned = [];
+    private readonly List<IAsyncEnumerator<int>> _subscriptions = [];
+    private readonly WarningLog _log = new();
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(DefaultLimit + 10)]
+    public async Task Streams_UpToAStatedLimit_RunAndThenCauseAWarning(int limit)
+    {
+        var server = await ServeAsync(id: 1, new RpcLimits { CallsPerConnection = limit });
+        var client = Connect(_network.CreateTransport("client"), server);
+        await SubscribeAsync(client, limit);
+
+        await AssertWaitsAsync(client.StoreAsync(Large), $"CallsPerConnection to {limit}.");
+    }
+
+    [Fact]
+    public async Task Call_AtAServerWhoseHandlersFillItsHeap_Waits()
+    {
+        var memory = new MemoryBudget(stated: null, new HeapRoom(limit: 192 << 20, static () => 100 << 20));
+        var client = Connect(_network.CreateTransport("client"), await ServeAsync(id: 1, new RpcLimits(), memory));
+        await SubscribeAsync(client, DefaultLimit);
+
+        await AssertWaitsAsync(client.StoreAsync(Large), "or is short of memory");
+    }
+
+    [Fact]
+    public async Task Streams_WhoseReadersFillTheClientsHeap_GetOnlyItsRoom()
+    {
+        // The heap has room for 108 MiB, which is a fifth more than the readers of the first connection use.
+        var added = 0;
+        var heap = new HeapRoom(limit: 192 << 20, () => Volatile.Read(ref added) == 0 ? 90 << 20 : 108 << 20);
+        var server = await ServeAsync(id: 1, new RpcLimits());
+        var client = Connect(_network.CreateTransport("client"), server, new MemoryBudget(stated: null, heap));
+        await SubscribeAsync(client, DefaultLimit);
+
+        for (var i = 0; i < DefaultLimit / 2; i++)
+        {
+            _ = ReadAsync();
+        }
+
+        await Eventually.True(() => _log.Texts.Any(text => text.Contains("this process is short", StringComparison.Ordinal)));
+        await Eventually.True(() => Volatile.Read(ref added) >= DefaultLimit / 5);
+        Assert.Equal(DefaultLimit / 5, Volatile.Read(ref added));
+
+        async Task ReadAsync()
+        {
+            await foreach (var _ in client.FollowAsync())
+            {
+                Interlocked.Increment(ref added);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Call_ThatNeedsASlot_DoesNotMoveToAnotherServer()
+    {
+        var first = await ServeAsync(id: 1, new RpcLimits());
+        var second = await ServeAsync(id: 2, new RpcLimits());
+        var client = Connect(new LoadBalancer(_network.CreateTransport("client"), second), first);
+        await SubscribeAsync(client, DefaultLimit);
+
+        Assert.Equal(2, await Eventually.Soon(client.StoreAsync(Large)));
+        await AssertWaitsAsync(client.StoreInTurnAsync(Large), "has reached another server");
+    }
+
+    [Fact]
+    public async Task LastCallWithRoom_OnASlowThread_KeepsItsStream()
+    {
+        var transport = new HookedTransport(_network.CreateTransport("client"));
+        var client = Connect(transport, await ServeAsync(id: 1, new RpcLimits()));
+        await SubscribeAsync(client, DefaultLimit - 1);
+
+        // Another call finds the connection full, just before the last call with room asks for its stream.
+        Task<bool>? other = null;
+        transport.BeforeNextStream = () => other = client.FollowAsync().GetAsyncEnumerator().MoveNextAsync().AsTask();
+
+        await SubscribeAsync(client, 1);
+        Assert.True(await Eventually.Soon(other!));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        while (_owned.TryPop(out var owned))
+        {
+            await owned.DisposeAsync();
+        }
+    }
+
+    private async Task AssertWaitsAsync(Task<int> call, string reason)
+    {
+        await Eventually.True(() => _log.Texts.Any(text => text.Contains(reason, StringComparison.Ordinal)));
+        Assert.False(call.IsCompleted);
+        await _subscriptions[0].DisposeAsync();
+        Assert.Equal(1, await Eventually.Soon(call));
+    }
+
+    private async Task SubscribeAsync(IFeeds client, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _subscriptions.Add(client.FollowAsync().GetAsyncEnumerator());
+            Assert.True(await Eventually.Soon(_subscriptions[^1].MoveNextAsync()));
+        }
+    }
+
+    private async Task<IPEndPoint> ServeAsync(int id, RpcLimits limits, MemoryBudget? memory = null)
+    {
+        var transport = _network.CreateTransport($"server-{id}");
+        var options = new RpcServerOptions { Limits = limits, Memory = memory ?? MemoryBudget.Process };
+        var server = new RpcServer(new RpcServiceMap().AddService<IFeeds>(new Feeds(id)).AddBuiltInServices(), options);
+        var tls = new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server };
+        var listener = await RpcListener.StartAsync(transport, new IPEndPoint(transport.Address, 0), tls, [server]);
+        _owned.Push(listener);
+        return new IPEndPoint(transport.Address, listener.LocalEndPoint.Port);
+    }
+
+    private IFeeds Connect(ITransport transport, IPEndPoint server, MemoryBudget? memory = null)
+    {
+        var tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust };
+        var options = new RpcChannelOptions { Target = server, Tls = tls, Memory = memory ?? MemoryBudget.Process };
+        var channel = new RpcChannel(transport, options, new LoggerFactory([_log]));
+        _owned.Push(channel);
+        return channel.CreateClient<IFeeds>();
+    }
+
+    private sealed class Feeds(int id) : IFeeds
+    {
+        public async IAsyncEnumerable<int> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            yield return id;
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        public Task<int> StoreAsync(byte[] data) => Task.FromResult(id);
+
+        public Task<int> StoreInTurnAsync(byte[] data) => Task.FromResult(id);
+    }
+
+    private sealed class HookedTransport(ITransport engine) : ITransport
+    {
+        public Action? BeforeNextStream;
+
+        public string Name => engine.Name;
+
+        public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
+            engine.ListenAsync(options, cancellationToken);
+
+        public async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
+        {
+            var connection = await engine.ConnectAsync(options, cancellationToken);
+            var proxy = DispatchProxy.Create<ITransportConnection, Proxy>();
+            ((Proxy)proxy).Forward = (method, arguments) =>
+            {
+                if (method.Name == nameof(ITransportConnection.OpenStreamAsync))
+                {
+                    Interlocked.Exchange(ref BeforeNextStream, null)?.Invoke();
+                }
+
+                return method.Invoke(connection, BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null);
+            };
+            return proxy;
+        }
+    }
+
+    public class Proxy : DispatchProxy
+    {
+        public Func<MethodInfo, object?[]?, object?> Forward { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Forward(targetMethod!, args);
+    }
+
+    /// <summary>Leads all connections but the first to another server.</summary>
+    private sealed class LoadBalancer(ITransport engine, IPEndPoint other) : ITransport
+    {
+        private int _connections;
+
+        public string Name => engine.Name;
+
+        public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
+            engine.ListenAsync(options, cancellationToken);
+
+        public ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
+            engine.ConnectAsync(Interlocked.Increment(ref _connections) == 1 ? options : options.With(other, options.Tls), cancellationToken);
+    }
+}
