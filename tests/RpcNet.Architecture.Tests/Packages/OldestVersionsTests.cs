@@ -91,7 +91,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
     private string DescribeProject(Dictionary<string, string> versions)
     {
         var checks = Path.Combine(Repository.Root, "tests", "assets", "RpcNet.Aot.Hosted");
-        var protos = Path.Combine(Repository.Root, "tests", "RpcNet.Doors.Tests", "Protos");
+        var protos = Path.Combine(Repository.Root, "tests", "RpcNet.AspNetCore.Tests", "GrpcAndHttp", "Protos");
         var usings = XDocument.Load(Path.Combine(checks, "RpcNet.Aot.Hosted.csproj")).Descendants("Using");
         var references = versions.ExceptBy(RaisedByOthers, static package => package.Key)
             .Select(static package => $"""<PackageReference Include="{package.Key}" Version="[{package.Value}]" />""");

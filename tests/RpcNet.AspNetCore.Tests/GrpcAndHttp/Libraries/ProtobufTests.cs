@@ -1,0 +1,71 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+
+namespace AspNetCore.Tests.GrpcAndHttp.Libraries;
+
+public sealed class ProtobufTests
+{
+    internal static Parcel Full => Parcel.Parser.ParseJson("""
+        { "a": [-1, 300], "b": [-2147483648, 2], "c": [-3, 3], "d": [4294967295], "e": 4294967295, "f": "-9223372036854775808",
+          "g": "-9223372036854775807", "h": ["-8"], "i": "18446744073709551615", "j": "18446744073709551615", "k": [0.1], "l": -0.2,
+          "m": true, "n": ["", "ä"], "o": "AQI=", "p": "LARGE", "q": { "0": {}, "-1": { "text": "t" } }, "r": 0,
+          "s": "2020-01-02T03:04:05.000000006Z", "t": { "k": [null, 0, "", false, {}] }, "v": {}, "w": 0, "z": { "x": "" } }
+        """);
+
+    [Fact]
+    public void Message_WithEveryKindOfField_Arrives()
+    {
+        Wire.AssertArrives(Full);
+        Wire.AssertArrives(new Parcel { U = Any.Pack(Full) });
+        Wire.AssertArrives<Parcel?>(null);
+        Wire.AssertArrives(ByteString.CopyFromUtf8("a"));
+    }
+
+    [Fact]
+    public void Message_WithUnknownFields_KeepsThem() =>
+        Wire.AssertArrives(WithBytes.Parser.ParseFrom(new WithOneof { Second = 1 }.ToByteArray()));
+
+    [Fact]
+    public void Message_ThatRelease03SendsWhole_StaysAMap() =>
+        Assert.Equal([0x81, 0xA4, .. "Text"u8, 0xA1, .. "a"u8], Wire.Write(new Label { Text = "a" }));
+
+    [Fact]
+    public void Message_WithAMapField_KeepsTheBytesOfRelease03()
+    {
+        var message = new WithMap { Added = { ["a"] = 1 } };
+        Assert.Equal([0x82, 0xA4, .. "Text"u8, 0xA0, 0xA5, .. "Added"u8, 0x81, 0xA1, .. "a"u8, 1], Wire.Write(message));
+        Wire.AssertArrives(message);
+    }
+
+    [Fact]
+    public void Field_ThatChangesTheForm_IsReadByBothVersions()
+    {
+        Check(new WithBytes { Text = "a" });
+        Check(new WithOneof { Text = "a" });
+        Check(new WithOptional { Text = "a" });
+        Check(new WithInner { Text = "a" });
+
+        static void Check<T>(T newer)
+            where T : IMessage
+        {
+            Assert.Equal([0xC4, 3, .. newer.ToByteArray()], Wire.Write(newer));
+            Assert.Equal("a", Wire.Read<Label>(Wire.Write(newer)).Text);
+            Assert.Equal(newer, Wire.Read<T>(Wire.Write(new Label { Text = "a" })));
+        }
+    }
+
+    [Fact]
+    public void Map_ThatWouldBeMisread_IsRefused()
+    {
+        Wire.AssertNotRead<WithOneof>([0x82, 0xA5, .. "First"u8, 0xA0, 0xA6, .. "Second"u8, 0], "oneof 'choice'");
+        Wire.AssertNotRead<WithOneof>([0x81, 0xA4, .. "text"u8, 0xA0], "another spelling of Text");
+    }
+
+    [Fact]
+    public void Message_WithACycle_FailsAtTheSender()
+    {
+        var parcel = new Parcel { T = new() };
+        parcel.T.Fields["a"] = Value.ForList(Value.ForStruct(parcel.T));
+        Wire.AssertNotSent(parcel, "cycle");
+    }
+}
