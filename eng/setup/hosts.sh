@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the programs that tests/RpcNet.Hosts.Tests builds its hosts with, where they're missing: ip, nft, dnsmasq, nsenter. Safe to run
+# Installs the programs that tests/RpcNet.Deployment.Tests/Hosts builds its hosts with, where they're missing: ip, nft, dnsmasq, nsenter. Safe to run
 # again and again. No service is started: dnsmasq-base is the program alone, and nftables comes with its service disabled.
 set -uo pipefail
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RpcNet.Generators.Tests;
 
-/// <summary>The commands of the README and the first pages. RpcNet.EndToEnd.Tests runs their code from the packages.</summary>
+/// <summary>The commands of the README and the first pages. RpcNet.Deployment.Tests runs their code from the packages.</summary>
 [Tier(Tier.CI)]
 public sealed partial class ReadmeExampleTests
 {
