@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.Samples.Tests;
 
 /// <summary>Each sample does what its README says.</summary>
+[Tier(Tier.CI)]
 public sealed partial class SamplesTests
 {
     [Fact]

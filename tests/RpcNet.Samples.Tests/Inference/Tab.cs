@@ -1,6 +1,6 @@
 using Microsoft.Playwright;
 
-namespace RpcNet.Inference.Tests;
+namespace RpcNet.Samples.Tests.Inference;
 
 /// <summary>A page in a real browser. eng/setup/browser.sh installs it.</summary>
 internal sealed class Tab : IAsyncDisposable

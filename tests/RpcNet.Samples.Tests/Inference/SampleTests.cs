@@ -1,9 +1,10 @@
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
-namespace RpcNet.Inference.Tests;
+namespace RpcNet.Samples.Tests.Inference;
 
-public sealed class SampleTests(Sample sample)
+[Tier(Tier.CI)]
+public sealed class SampleTests(Sample sample) : IClassFixture<Sample>
 {
     private const string Question = "What happens when a worker fails?";
 

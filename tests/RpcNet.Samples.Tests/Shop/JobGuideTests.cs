@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
+[Tier(Tier.CI)]
 public sealed class JobGuideTests
 {
     [Fact]

@@ -1,7 +1,7 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
-namespace RpcNet.Aspire.Tests;
+namespace RpcNet.Samples.Tests.Aspire;
 
 /// <summary>samples/ClusterTutorial.AppHost, as "dotnet run" starts it.</summary>
 [Tier(Tier.CI)]

@@ -1,8 +1,10 @@
+extern alias AppHost;
+
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace RpcNet.Aspire.Tests;
+namespace RpcNet.Samples.Tests.Aspire;
 
 /// <summary>What an app host gives to its processes. Nothing is started.</summary>
 public sealed class ClusterModelTests
@@ -11,7 +13,7 @@ public sealed class ClusterModelTests
     public async Task Members_HaveAddressesOfTheirOwnAndTheSameSeeds()
     {
         var (_, cluster) = Create();
-        var members = await ReadAsync(cluster.AddMember<Projects.ClusterTutorial>("first"), cluster.AddMember<Projects.ClusterTutorial>("second"));
+        var members = await ReadAsync(cluster.AddMember<AppHost::Projects.ClusterTutorial>("first"), cluster.AddMember<AppHost::Projects.ClusterTutorial>("second"));
         Assert.Equal(2, members.Select(static v => v["RpcNet__Listen__Address"]).Distinct().Count());
         Assert.All(members, v => Assert.Equal(
             members.Select(static m => m["RpcNet__Listen__Address"]), [v["RpcNet__Cluster__Seeds__0"], v["RpcNet__Cluster__Seeds__1"]]));
@@ -20,15 +22,15 @@ public sealed class ClusterModelTests
 
     [Fact]
     public void Member_WithoutAName_IsCalledLikeItsProject() =>
-        Assert.Equal("clustertutorial", Create().Cluster.AddMember<Projects.ClusterTutorial>().Resource.Name);
+        Assert.Equal("clustertutorial", Create().Cluster.AddMember<AppHost::Projects.ClusterTutorial>().Resource.Name);
 
     [Fact]
     public async Task Caller_FindsAllMembersAndThoseOfOneProject()
     {
         var (builder, cluster) = Create();
-        cluster.AddMember<Projects.ClusterTutorial>("member").WithReplicas(2);
-        cluster.AddMember<Projects.ClusterTutorial>("other");
-        var caller = Assert.Single(await ReadAsync(builder.AddProject<Projects.ClusterTutorial>("caller").WithReference(cluster)));
+        cluster.AddMember<AppHost::Projects.ClusterTutorial>("member").WithReplicas(2);
+        cluster.AddMember<AppHost::Projects.ClusterTutorial>("other");
+        var caller = Assert.Single(await ReadAsync(builder.AddProject<AppHost::Projects.ClusterTutorial>("caller").WithReference(cluster)));
         string[] ofMember = [caller["services__member__rpc__0"], caller["services__member__rpc__1"]];
         Assert.Equal([.. ofMember, caller["services__other__rpc__0"]], [.. Enumerable.Range(0, 3).Select(i => caller[$"services__workers__rpc__{i}"])]);
         Assert.Equal(3, ofMember.Append(caller["services__other__rpc__0"]).Distinct().Count());
@@ -38,7 +40,7 @@ public sealed class ClusterModelTests
     public async Task Setting_OfTheAppHost_CountsMore()
     {
         var (_, cluster) = Create();
-        var member = cluster.AddMember<Projects.ClusterTutorial>("member").WithEnvironment("RpcNet__Cluster__Tags__label", "mine");
+        var member = cluster.AddMember<AppHost::Projects.ClusterTutorial>("member").WithEnvironment("RpcNet__Cluster__Tags__label", "mine");
         Assert.Equal("mine", Assert.Single(await ReadAsync(member))["RpcNet__Cluster__Tags__label"]);
     }
 
@@ -46,7 +48,7 @@ public sealed class ClusterModelTests
     public async Task Publish_WithAMember_SaysWhatToDo()
     {
         var (builder, cluster) = Create("--publisher", "manifest", "--output-path", Path.Combine(AppContext.BaseDirectory, "manifest.json"));
-        var member = cluster.AddMember<Projects.ClusterTutorial>("member");
+        var member = cluster.AddMember<AppHost::Projects.ClusterTutorial>("member");
         var e = await Assert.ThrowsAsync<DistributedApplicationException>(() => PublishAsync(builder));
         Assert.StartsWith("Aspire can't publish members of RpcNet clusters: member. Call ExcludeFromManifest() on them", e.Message);
 

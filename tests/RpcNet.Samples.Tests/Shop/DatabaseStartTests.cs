@@ -8,9 +8,10 @@ using RpcNet.Testing;
 using Shop.Inventory;
 using Shop.Orders;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>A call can fail if another one builds EF Core's table mappings at that moment, so no call may build them.</summary>
+[Tier(Tier.CI)]
 public sealed class DatabaseStartTests
 {
     [Fact]

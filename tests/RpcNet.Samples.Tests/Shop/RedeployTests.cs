@@ -4,9 +4,10 @@ using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 using Shop.Contracts;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The shop as real processes.</summary>
+[Tier(Tier.CI)]
 public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly string[] Roles = ["orders", "inventory"];

@@ -6,9 +6,10 @@ using Shop.Contracts;
 using Shop.Inventory;
 using Shop.Orders;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The front end and its workers in one process, without sockets.</summary>
+[Tier(Tier.CI)]
 public sealed class ShopTests : IAsyncLifetime
 {
     private readonly Databases _databases = new();

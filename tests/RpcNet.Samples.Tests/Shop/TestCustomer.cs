@@ -2,7 +2,7 @@ using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>Lets a test call a worker as a customer, without the front end.</summary>
 internal sealed class TestCustomer : IRpcAuthenticator

@@ -1,3 +1,5 @@
+extern alias AppHost;
+
 using System.Reflection;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -5,7 +7,7 @@ using Aspire.Hosting.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace RpcNet.Aspire.Tests;
+namespace RpcNet.Samples.Tests.Aspire;
 
 /// <summary>An app host that runs with Aspire's orchestrator and real processes.</summary>
 internal sealed class RunningApp : IAsyncDisposable
@@ -40,7 +42,7 @@ internal sealed class RunningApp : IAsyncDisposable
     /// <summary>Starts the sample.</summary>
     public static async Task<RunningApp> StartTutorialAsync(Action<IDistributedApplicationBuilder>? change = null)
     {
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.ClusterTutorial_AppHost>(Cancelled);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<AppHost::Projects.ClusterTutorial_AppHost>(Cancelled);
         change?.Invoke(builder);
         return await StartAsync(builder);
     }
@@ -91,7 +93,7 @@ internal sealed class RunningApp : IAsyncDisposable
 
     private static void SkipWithoutOrchestrator()
     {
-        var path = typeof(Projects.ClusterTutorial_AppHost).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(static a => a.Key == "dcpclipath")?.Value
+        var path = typeof(AppHost::Projects.ClusterTutorial_AppHost).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(static a => a.Key == "dcpclipath")?.Value
             ?? AppHostMetadata("dcpclipath");
         Assert.SkipUnless(File.Exists(path), "Aspire's orchestrator isn't on this machine: its package has no files for this system.");
         var (code, output) = Shell.TryAsync(path!, ["version"]).GetAwaiter().GetResult();

@@ -1,7 +1,7 @@
 using Microsoft.Playwright;
 using RpcNet.AspNetCore.Tests.Support;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The shop's page in a real browser, with real processes behind it.</summary>
 [Tier(Tier.Nightly)]

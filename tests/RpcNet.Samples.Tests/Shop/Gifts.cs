@@ -3,7 +3,7 @@ using System.Net.Http.Json;
 using Shop.Contracts;
 using Shop.Jobs;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>Starts the shop's jobs over HTTP, and checks their effects.</summary>
 internal static class Gifts

@@ -5,9 +5,10 @@ using RpcNet.Testing;
 using Shop.Contracts;
 using Shop.Inventory;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>Two inventory workers in virtual time.</summary>
+[Tier(Tier.CI)]
 public sealed class InventoryTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using Shop.Contracts;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>
 /// The shop under a steady load. The front end and one worker of each role run throughout, and the other two workers are replaced in turn.
@@ -13,6 +13,7 @@ namespace RpcNet.Shop.Tests;
 /// <remarks>It runs alone, because its orders come at a fixed rate, which two cores can't serve beside other deployments.</remarks>
 [Collection(nameof(SoakTests))]
 [CollectionDefinition(nameof(SoakTests), DisableParallelization = true)]
+[Tier(Tier.CI)]
 public sealed class SoakTests(ITestOutputHelper output) : IDisposable
 {
     private const int OrdersPerSecond = 25;

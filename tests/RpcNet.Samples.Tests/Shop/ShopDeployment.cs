@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The processes and databases of one shop. Shows their logs if the test has failed.</summary>
 internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable

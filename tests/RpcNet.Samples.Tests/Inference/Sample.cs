@@ -2,11 +2,8 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
-using RpcNet.Inference.Tests;
 
-[assembly: AssemblyFixture(typeof(Sample))]
-
-namespace RpcNet.Inference.Tests;
+namespace RpcNet.Samples.Tests.Inference;
 
 /// <summary>samples/Inference as a user starts it, with all of its processes.</summary>
 public sealed class Sample : IAsyncLifetime

@@ -8,9 +8,10 @@ using Shop.Inventory;
 using Shop.Jobs;
 using Shop.Orders;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The shop's jobs in one process, with Quartz on SQLite.</summary>
+[Tier(Tier.CI)]
 public sealed class JobTests : IAsyncLifetime
 {
     private readonly Databases _databases = new();

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Shop.Contracts;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>Places orders without a pause until it's disposed. Never repeats a request.</summary>
 internal sealed class Customers : IAsyncDisposable

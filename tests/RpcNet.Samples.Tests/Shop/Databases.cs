@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Shop.Inventory;
 using Shop.Orders;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>The shop's databases in a temporary folder.</summary>
 internal sealed class Databases : IDisposable

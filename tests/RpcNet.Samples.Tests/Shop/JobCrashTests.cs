@@ -2,9 +2,10 @@ using Microsoft.Data.Sqlite;
 using RpcNet.Cluster.Tests.Coordination.Stores;
 using Shop.Jobs;
 
-namespace RpcNet.Shop.Tests;
+namespace RpcNet.Samples.Tests.Shop;
 
 /// <summary>A job outlives the real processes that run it.</summary>
+[Tier(Tier.CI)]
 public sealed class JobCrashTests(ITestOutputHelper output, PostgreSqlServer postgres)
     : IClassFixture<PostgreSqlServer>, IDisposable
 {

@@ -4,7 +4,7 @@ using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Testing;
 
-namespace RpcNet.Aspire.Tests;
+namespace RpcNet.Samples.Tests.Aspire;
 
 /// <summary>The app host's contract fits the admin service of a member.</summary>
 [Tier(Tier.CI)]

@@ -1,1 +1,0 @@
-[assembly: Tier(Tier.CI)]
