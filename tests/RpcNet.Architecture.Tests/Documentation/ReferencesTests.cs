@@ -54,7 +54,7 @@ public sealed partial class ReferencesTests
                 .Select(link => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(index)!, link.Groups["file"].Value))))
             .Append(Path.Combine(docs, "README.md"))
             .ToHashSet(StringComparer.Ordinal);
-        var pages = Below(folder, "*.md").Except(MovedPagesTests.Moves.Keys.Select(static page => Path.GetFullPath(page, Repository.Root))).ToList();
+        var pages = Below(folder, "*.md");
         Assert.NotEmpty(pages);
         Assert.Empty(pages.Where(page => !listed.Contains(page)).Select(page => Path.GetRelativePath(Repository.Root, page)));
     }
