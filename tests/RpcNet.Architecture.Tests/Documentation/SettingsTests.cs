@@ -78,7 +78,7 @@ public sealed partial class SettingsTests
         p.Value is JsonObject inner ? Leaves(inner, $"{path}{p.Key}:") : [$"{path}{p.Key}"]);
 
     /// <summary>
-    /// The changelog, the decisions and the upgrade page also name settings that are gone. The configuration page is generated, and the inspector's comments name
+    /// The changelog and the decisions also name settings that are gone. The configuration page is generated, and the inspector's comments name
     /// settings that don't exist.
     /// </summary>
     private static IEnumerable<string> Files()
@@ -87,7 +87,7 @@ public sealed partial class SettingsTests
         return folders
             .SelectMany(static folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*", SearchOption.AllDirectories))
             .Where(static file => Path.GetExtension(file) is ".md" or ".cs" or ".sh"
-                && !file.Split(Path.DirectorySeparatorChar).Intersect(["obj", "bin", "decisions", "configuration.md", "upgrade.md", "KeyHints.cs"]).Any())
+                && !file.Split(Path.DirectorySeparatorChar).Intersect(["obj", "bin", "decisions", "configuration.md", "KeyHints.cs"]).Any())
             .Append(Path.Combine(Repository.Root, "README.md"));
     }
 
