@@ -6,6 +6,8 @@ namespace RpcNet.Transports.Tests.Ngtcp2;
 
 public sealed class Ngtcp2EngineTests
 {
+    private const int PacketSize = 1200;
+
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
     [Fact]
@@ -102,10 +104,24 @@ public sealed class Ngtcp2EngineTests
     [Fact]
     public async Task Connection_WithoutSegmentationOffload_Echoes()
     {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: new Ngtcp2TransportOptions { SegmentationOffload = false });
-        var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
+        await using var pair = await Ngtcp2Pair.StartAsync(
+            engine: new Ngtcp2TransportOptions { SegmentationOffload = false, MaxUdpPayloadSize = PacketSize });
+        await using var tap = new UdpTap(pair.Listener.LocalEndPoint);
+        var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(tap.EndPoint)).WaitAsync(s_limit);
 
         await Ngtcp2PacketTests.EchoAsync(client, server);
+
+        Assert.InRange(await MeasureLargestSendAsync(client, tap), 1, PacketSize);
+    }
+
+    [Fact]
+    public async Task Connection_WithSegmentationOffload_SendsManyPacketsAtOnce()
+    {
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new Ngtcp2TransportOptions { MaxUdpPayloadSize = PacketSize });
+        await using var tap = new UdpTap(pair.Listener.LocalEndPoint);
+        var (client, _) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(tap.EndPoint)).WaitAsync(s_limit);
+
+        Assert.InRange(await MeasureLargestSendAsync(client, tap), PacketSize + 1, ushort.MaxValue);
     }
 
     [Fact(DisableParallelization = true)]
@@ -178,6 +194,17 @@ public sealed class Ngtcp2EngineTests
 
             return attempts.Count;
         }
+    }
+
+    /// <summary>Writes several packets of data, and returns the most bytes that one system call of the client sent.</summary>
+    private static async Task<int> MeasureLargestSendAsync(ITransportConnection client, UdpTap tap)
+    {
+        const int Bytes = 8 * PacketSize;
+        tap.DropRequestsAndRecordBatches();
+        await using var stream = await client.OpenStreamAsync(TransportStreamDirection.Unidirectional);
+        await stream.WriteAsync(new byte[Bytes], endStream: true).AsTask().WaitAsync(s_limit);
+        await Eventually.True(() => tap.Recorded.Sum(static datagram => datagram.Length) >= Bytes);
+        return tap.Recorded.Max(static datagram => datagram.Length);
     }
 
     private static List<string> ClientThreads() =>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using RpcNet.Testing.FaultProxy;
 using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
@@ -59,6 +60,7 @@ public sealed class Ngtcp2PacketTests
         var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
 
         await EchoAsync(client, server);
+        Assert.Equal(AddressProof.Retry, ((Connection)server).Proof);
     }
 
     [Fact]

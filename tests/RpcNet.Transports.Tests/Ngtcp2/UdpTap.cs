@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
@@ -80,6 +81,14 @@ internal sealed class UdpTap : IAsyncDisposable
         {
             _dropsRequests = drop;
         }
+    }
+
+    /// <summary>From now on, the packets that a client sends in one system call are recorded as one datagram, which no server could read.</summary>
+    public void DropRequestsAndRecordBatches()
+    {
+        DropRequests();
+        Forget();
+        _front.SetRawSocketOption(LibC.SolUdp, LibC.UdpGro, BitConverter.GetBytes(1));
     }
 
     /// <summary>
