@@ -1,11 +1,13 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Tests.Support;
+using RpcNet.Hosting.Tests.Telemetry;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Hosting.Tests.Hosts;
 
+[Collection(typeof(OwnListeners))]
 public sealed class CompressionTests
 {
     [Theory(Timeout = 60_000)]

@@ -15,6 +15,7 @@ using RpcNet.Testing.InMemory;
 namespace RpcNet.Hosting.Tests.Telemetry;
 
 /// <summary>Listeners hear all of the process, so these tests look for what their own hosts did, by the methods' names.</summary>
+[Collection(typeof(OwnListeners))]
 public sealed class TelemetryTests
 {
     private readonly InMemoryNetwork _network = new();
