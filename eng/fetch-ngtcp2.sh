@@ -21,7 +21,6 @@ again at once.
 To use another source, set one of these variables:
 
   Ngtcp2Source            a Debian mirror's address, an earlier RpcNet package or a folder; takes only the pinned build
-  RPCNET_NGTCP2_DEBS      a folder with Debian's libngtcp2-16 and libngtcp2-crypto-gnutls8, each for amd64 and arm64
   RPCNET_DEBIAN_SOURCES   a *.sources or *.list file that names a Debian mirror; needs apt
 END
 }
@@ -66,12 +65,12 @@ is_filled() {
   [[ $(cd "$folder/files" && head -n 1 manifest.txt && sha256sum runtimes/*/native/*) == "$pinned_manifest" ]]
 }
 
-# Fills the folder from the source in Ngtcp2Source or RPCNET_NGTCP2_DEBS, or prints why it can't.
+# Fills the folder from the source in Ngtcp2Source, or with the arguments --debs FOLDER, or prints why it can't.
 # The compiler's server outlives the script, so it must not inherit the lock.
 run_program() {
   ArtifactsPath=$program DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1 "${DOTNET_HOST_PATH:-dotnet}" run \
     --project "$eng/FetchNgtcp2" -p:RunAnalyzers=false -p:NuGetAudit=false \
-    -- "$eng/ngtcp2-manifest.txt" "$folder" ${release:+"$release"} 2>&1 9>&-
+    -- "$eng/ngtcp2-manifest.txt" "$folder" "$@" ${release:+"$release"} 2>&1 9>&-
 }
 
 # Debian adds "+b1" when it builds the same source again, often for one architecture only.
@@ -98,7 +97,7 @@ fill_with_version() {
 
   mkdir "$debs"
   (cd "$debs" && run_apt download "${wanted[@]}") >"$folder/log" 2>&1 || fail "$(apt_problem)"
-  RPCNET_NGTCP2_DEBS=$debs run_program
+  run_program --debs "$debs"
 }
 
 fill_from_mirror() {
@@ -128,7 +127,7 @@ mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)
 program=$(mktemp -d "$folder/program-XXXXXX")
 trap 'rm -rf "$program" "${private_apt:-$program}"' EXIT
-if [[ ${Ngtcp2Source:-} || ${RPCNET_NGTCP2_DEBS:-} ]]; then
+if [[ ${Ngtcp2Source:-} ]]; then
   run_program
   exit
 fi

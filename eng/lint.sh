@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the files that were added after version 0.2. Older files are exempt, also when they have been renamed.
+# Checks the files that were added after the base commit below. Older files are exempt, also when they have been renamed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
@@ -7,7 +7,7 @@ usage() {
   cat <<'EOF'
 usage: eng/lint.sh [--fix]
 
-Runs dotnet format, ShellCheck, ESLint and tsc --checkJs on files added after version 0.2, whether they're committed or not.
+Runs dotnet format, ShellCheck, ESLint and tsc --checkJs on files added after its base commit, whether they're committed or not.
 A check whose program is missing is skipped, or fails with RPCNET_REQUIRE_LINT=1.
 
   --fix   formats the C# files
@@ -65,7 +65,7 @@ check_javascript() {
   return $result
 }
 
-git cat-file -e $base 2>/dev/null || { skip "everything: this copy doesn't have the history of version 0.2."; exit $status; }
+git cat-file -e $base 2>/dev/null || { skip "everything: this copy doesn't have the base commit $base."; exit $status; }
 
 csharp=() shell=() javascript=()
 while IFS= read -r file; do

@@ -1,26 +1,29 @@
 using FetchNgtcp2;
 
 const string Usage = """
-    usage: FetchNgtcp2 MANIFEST FOLDER [--release]
+    usage: FetchNgtcp2 MANIFEST FOLDER [--debs DEBS] [--release]
 
-    Fills FOLDER/files with libngtcp2, or prints why it can't. The first of these variables that is set names the source:
+    Fills FOLDER/files with libngtcp2, or prints why it can't. The variable Ngtcp2Source names the source: a Debian mirror's
+    address, an RpcNet package's file or address, or a folder of *.deb files. The files must have the checksums in MANIFEST.
 
-      Ngtcp2Source         a Debian mirror's address, an RpcNet package's file or address, or a folder of *.deb files.
-                           The files must have the checksums in MANIFEST.
-      RPCNET_NGTCP2_DEBS   a folder of *.deb files. Without --release, they may be another build than MANIFEST names.
+      --debs DEBS   takes the *.deb files that eng/fetch-ngtcp2.sh has downloaded. They may be another build than MANIFEST names.
+      --release     accepts only the checksums in MANIFEST, also with --debs
     """;
 
-// No shell changes the value of a variable, whatever characters it has.
-var named = Environment.GetEnvironmentVariable("Ngtcp2Source")?.Trim();
-var hasNamedSource = !string.IsNullOrEmpty(named);
-var source = hasNamedSource ? named : Environment.GetEnvironmentVariable("RPCNET_NGTCP2_DEBS");
-if (args is not ([_, _] or [_, _, "--release"]) || string.IsNullOrEmpty(source))
+var isRelease = args is [.., "--release"];
+var (source, needsPinned) = (isRelease ? args[..^1] : args) switch
+{
+    // No shell changes the value of a variable, whatever characters it has.
+    [_, _] => (Environment.GetEnvironmentVariable("Ngtcp2Source")?.Trim(), true),
+    [_, _, "--debs", var debs] => (debs, isRelease),
+    _ => (null, true),
+};
+if (string.IsNullOrEmpty(source))
 {
     Console.Error.WriteLine(Usage);
     return 2;
 }
 
-var needsPinned = hasNamedSource || args.Contains("--release");
 try
 {
     var pinned = Manifest.Read(args[0]);

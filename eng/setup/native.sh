@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs a QUIC library on the system, for the tests that run released versions, which bring none: libngtcp2 + GnuTLS from the
+# Installs a QUIC library on the system, for OlderLibraryTests, which run the engine on the system's copy: libngtcp2 + GnuTLS from the
 # distribution where it has a sound build, otherwise it names what to install by hand. Does nothing (and needs no
 # network) when a sound library is there. Leaves the machine's own apt configuration (sources, pins, package lists) as it was.
 set -euo pipefail

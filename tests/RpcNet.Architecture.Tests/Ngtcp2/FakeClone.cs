@@ -38,7 +38,6 @@ internal sealed class FakeClone : IDisposable
     public Dictionary<string, string?> Variables { get; } = new()
     {
         ["Ngtcp2Source"] = null,
-        ["RPCNET_NGTCP2_DEBS"] = null,
         ["RPCNET_DEBIAN_SOURCES"] = "no-such.list",
         ["no_proxy"] = "127.0.0.1",
     };
@@ -48,10 +47,10 @@ internal sealed class FakeClone : IDisposable
         File.WriteAllText(Path.Combine(Root, "eng", "ngtcp2-manifest.txt"), build.Manifest.ReplaceLineEndings("\r\n"));
 
     /// <summary>Runs the program without a build.</summary>
-    public Task<(int Code, string Output)> FetchAsync(string source)
+    public Task<(int Code, string Output)> FetchAsync(string source, params string[] options)
     {
         Variables["Ngtcp2Source"] = source;
-        return DotnetAsync(BuiltProgram, "eng/ngtcp2-manifest.txt", "artifacts/ngtcp2");
+        return DotnetAsync([BuiltProgram, "eng/ngtcp2-manifest.txt", "artifacts/ngtcp2", .. options]);
     }
 
     /// <param name="command">"build" or "pack".</param>

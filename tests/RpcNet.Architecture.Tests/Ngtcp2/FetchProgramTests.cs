@@ -126,15 +126,14 @@ public sealed class FetchProgramTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Folder_WithAnotherBuild_IsTakenOnlyFromTheOlderVariable()
+    public async Task Folder_WithAnotherBuild_IsTakenOnlyFromTheScript()
     {
         var newer = new FakeBuild("99.0.0-1");
         _clone.WriteDebs("newer", newer);
         _clone.WriteDebs("pinned", s_pinned);
-        _clone.Variables["RPCNET_NGTCP2_DEBS"] = "newer";
 
         await AssertRefusedAsync("newer", "it has a build of 99.0.0-1");
-        Assert.Equal((0, ""), await _clone.FetchAsync(""));
+        Assert.Equal((0, ""), await _clone.FetchAsync("", "--debs", "newer"));
         _clone.AssertHas(newer);
         Assert.Equal((0, ""), await _clone.FetchAsync("pinned"));
         _clone.AssertHas(s_pinned);

@@ -40,7 +40,7 @@ public sealed class FetchNgtcp2Tests : IDisposable
 
     private const string Pinned = "50.0.0-1";
     private const string FromMirror = "RPCNET_DEBIAN_SOURCES=$PWD/debian.list";
-    private const string FromFolder = "RPCNET_NGTCP2_DEBS=$PWD/mirror";
+    private const string FromFolder = "Ngtcp2Source=$PWD/mirror";
     private const string Trusted = "[trusted=yes]";
 
     private readonly string _root;
@@ -119,7 +119,6 @@ public sealed class FetchNgtcp2Tests : IDisposable
     [InlineData(FromMirror, "98.0.0-1 99.0.0-1", "+b1", "99.0.0-1", false)]
     [InlineData(FromMirror, Pinned, "+b1", Pinned, false)]
     [TierData(Tier.Nightly, FromFolder, Pinned, "", Pinned, true)]
-    [TierData(Tier.Nightly, FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
     public async Task Fetch_PrefersThePinnedBuild_AndAReleaseTakesNoOther(
         string source, string offered, string rebuild, string taken, bool canRelease)
     {
@@ -230,7 +229,6 @@ public sealed class FetchNgtcp2Tests : IDisposable
             Environment =
             {
                 ["Ngtcp2Source"] = null,
-                ["RPCNET_NGTCP2_DEBS"] = null,
                 ["RPCNET_DEBIAN_SOURCES"] = null,
                 ["DOTNET_HOST_PATH"] = Path.Combine(_root, "run-built"),
                 ["PROGRAM"] = Ngtcp2.FakeClone.BuiltProgram,
