@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'EOF'
-usage: eng/build-release.sh 0.1|0.2|0.3|0.4|0.5 PROJECT [CONFIGURATION]
+usage: eng/build-release.sh 0.6 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
 The PROJECT RpcNet.LoadTest is the benchmark, without other systems. The script then prints the folder for 'compare --beside'.
@@ -13,11 +13,7 @@ EOF
 }
 
 case ${1:-} in
-  0.1) commit=55d545a8ece0b9b153083600f0552fc2e2335e29 ;;
-  0.2) commit=8d1df2838187bbe5a1ac44f4cf86c950e79054a7 ;;
-  0.3) commit=f43d2140ae166b7c7b4012859565f667c83fd7e6 ;;
-  0.4) commit=7820d0f459b772306a1c510eb7893c6fb17138bd ;;
-  0.5) commit=05471526db91748f3a057ff397ce1bcec0526532 ;;
+  0.6) commit=edc977802f1b2287b0a00f837f60ecd63b57a44e ;;
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
@@ -47,7 +43,7 @@ stamp=$folder/built-$2-$configuration
 build() {
   # A release can't be repaired, so warnings of a newer SDK don't count. MSBuild would find the working tree's targets above the folder.
   # The compiler's server outlives the build, so it must not inherit the lock.
-  dotnet build "$@" -c "$configuration" --nologo -v:quiet -nodeReuse:false -p:RpcNetRelease="$version" \
+  dotnet build "$@" -c "$configuration" --nologo -v:quiet -nodeReuse:false \
     -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:NuGetAudit=false \
     -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
     >"$stamp.log" 2>&1 9>&- || { tail -n 30 "$stamp.log" >&2; exit 1; }
@@ -56,19 +52,10 @@ build() {
 sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
 
 if [[ $2 == RpcNet.LoadTest ]]; then
-  options=(-p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false)
-  if [[ $version == 0.5 ]]; then
-    options+=(-p:UsePrecompiled=true "-p:CustomAfterMicrosoftCommonTargets=$folder/eng/precompile/Precompile.targets")
-
-    # The working tree's benchmark builds with this release, and has more scenarios than the release's own.
-    sources "$folder/benchmarks/$2" | while read -r file; do rm "$file"; done
-    sources "benchmarks/$2" | tar -cf - -T - | tar -xf - -C "$folder"
-  else
-    # These releases block a thread of the pool while they measure. The working tree doesn't, and would have an unfair lead.
-    sed -i.bak 's/Task.Run(commands.Join)/Task.Factory.StartNew(commands.Join, TaskCreationOptions.LongRunning)/' \
-      "$folder/benchmarks/$2"/Children/{Client,Server}Process.cs
-  fi
-  build "$folder/benchmarks/$2" "${options[@]}"
+  sources "$folder/benchmarks/$2" | while read -r file; do rm "$file"; done
+  sources "benchmarks/$2" | tar -cf - -T - | tar -xf - -C "$folder"
+  build "$folder/benchmarks/$2" -p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false \
+    -p:UsePrecompiled=true "-p:CustomAfterMicrosoftCommonTargets=$folder/eng/precompile/Precompile.targets"
   echo "$folder/benchmarks/$2/bin/$configuration/net10.0"
   exit 0
 fi

@@ -2,21 +2,28 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>Agents' certificates, tables of names, and waiting for a slot: with tickets in 0.4, and offers since.</summary>
+/// <summary>Agents' certificates, tables of names, and waiting for a slot.</summary>
 public sealed class AgentTests(Versions versions)
 {
     [Theory]
-    [InlineData("0.4", true)]
-    [InlineData("0.4", false)]
-    [InlineData("0.5", true)]
-    [InlineData("0.5", false)]
-    public async Task Jobs_ForAnAgentWithTheReleasesCertificate_RunInTurnAndArriveWhole(string release, bool releaseCalls)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Jobs_BetweenTheReleaseAndTheWorkingTree_RunInTurnAndArriveWhole(bool releaseCalls)
     {
-        var released = versions[release].Released;
-        var member = releaseCalls ? released : versions.Rebuilt;
-        var agent = releaseCalls ? versions.Rebuilt : released;
-        var folder = released.CreateFolder();
-        await released.RunAsync("agent-files", folder);
+        var (member, agent) = await versions.GetPairAsync(releaseCalls);
+
+        await RunJobsAsync("agents-edc9778", member, agent);
+    }
+
+    [Theory]
+    [InlineData("agents-7820d0f")]
+    [InlineData("agents-edc9778")]
+    public Task Agent_WithAStoredCertificate_GetsItsJobs(string fixture) =>
+        RunJobsAsync(fixture, versions.Rebuilt, versions.Rebuilt);
+
+    private static async Task RunJobsAsync(string certificates, Installation member, Installation agent)
+    {
+        var folder = await Fixtures.CopyCertificatesAsync(certificates, member);
 
         var facts = await Task.WhenAll(member.RunAsync("agent-caller", folder), agent.RunAsync("agent", folder));
 

@@ -2,16 +2,17 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>The formats that 0.5 added: LIMITS, offers of slots, and the trailer of a private answer.</summary>
+/// <summary>The frame LIMITS, offers of slots, and the trailer of a private answer.</summary>
 public sealed class JobsTests(Versions versions)
 {
     [Theory]
-    [InlineData("0.5", true)]
-    [InlineData("0.5", false)]
-    public async Task Jobs_OfAMethodThatGetsALimit_WaitAtTheirCallerAndRunInTurn(string release, bool releaseCalls)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Jobs_OfAMethodThatGetsALimit_WaitAtTheirCallerAndRunInTurn(bool releaseCalls)
     {
-        var caller = releaseCalls ? versions[release].Released : versions.Rebuilt;
-        var server = releaseCalls ? versions[release].Upgraded : versions[release].Released;
+        var release = await versions.GetReleaseAsync();
+        var caller = releaseCalls ? release.Released : versions.Rebuilt;
+        var server = releaseCalls ? release.Upgraded : release.Released;
         var folder = caller.CreateFolder();
 
         var facts = await Task.WhenAll(caller.RunAsync("jobs-caller", folder), server.RunAsync("jobs-server", folder));

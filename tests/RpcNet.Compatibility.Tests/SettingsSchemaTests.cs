@@ -3,14 +3,14 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>The schema accepts all that each release's did, with the same defaults. RpcNet.Hosting.Tests keeps it equal to the options.</summary>
+/// <summary>The schema accepts all that the release's did, with the same defaults. RpcNet.Hosting.Tests keeps it equal to the options.</summary>
 public sealed class SettingsSchemaTests(Versions versions)
 {
-    [Theory]
-    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
-    public void Settings_OfTheRelease_AreAcceptedAndKeepTheirDefaults(string release)
+    [Fact]
+    public async Task Settings_OfTheRelease_AreAcceptedAndKeepTheirDefaults()
     {
-        var breaks = FindBreaks("", Read(versions[release].Released), Read(versions[release].Upgraded)).ToList();
+        var release = await versions.GetReleaseAsync();
+        var breaks = FindBreaks("", Read(release.Released), Read(release.Upgraded)).ToList();
         Assert.True(breaks.Count == 0, string.Join('\n', breaks));
 
         static JsonObject Read(Installation version) => Parse(File.ReadAllText(Path.Combine(version.Sources, "appsettings.schema.json")));

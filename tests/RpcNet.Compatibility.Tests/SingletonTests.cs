@@ -3,7 +3,7 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>A job moves from a member of a release to one of the working tree and back, and never runs on both.</summary>
+/// <summary>A job moves from a member of the release to one of the working tree and back, and never runs on both.</summary>
 public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres, KubernetesServer kubernetes)
     : IClassFixture<PostgreSqlServer>, IClassFixture<KubernetesServer>
 {
@@ -13,51 +13,38 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
     /// <summary>The event of a job that still runs after 30 % of its lease's duration. That includes a renewal.</summary>
     private const int SlowToStop = 3116;
 
-    [Theory]
-    [InlineData("0.3")]
-    [TierData(Tier.Nightly, "0.4")]
-    [InlineData("0.5")]
-    public Task Job_WithTheQuorum_MovesBetweenTheVersions(string release) => MoveThereAndBackAsync(release, Job, []);
+    [Fact]
+    public Task Job_WithTheQuorum_MovesBetweenTheVersions() => MoveThereAndBackAsync(Job, []);
 
-    [Theory]
-    [InlineData("0.3")]
-    [TierData(Tier.Nightly, "0.4")]
-    [TierData(Tier.Nightly, "0.5")]
-    public async Task Job_InATableThatTheReleaseCreated_MovesBetweenTheVersions(string release)
+    [Fact]
+    public async Task Job_InATableThatTheReleaseCreated_MovesBetweenTheVersions()
     {
         var database = await postgres.CreateDatabaseAsync();
         var connection = PostgreSqlServer.ConnectTo(postgres.Address, database);
 
-        await MoveThereAndBackAsync(release, Job, new() { ["MEMBER_POSTGRESQL"] = connection });
+        await MoveThereAndBackAsync(Job, new() { ["MEMBER_POSTGRESQL"] = connection });
 
         Assert.Equal(Job, await postgres.QueryAsync<string>(database, "SELECT string_agg(name, ' ') FROM rpcnet_leases"));
     }
 
     /// <summary>The second name isn't valid in Kubernetes, so the object's name has a hash.</summary>
     [Theory]
-    [InlineData("0.3", Job)]
-    [InlineData("0.3", "Nightly_job.2")]
-    [TierData(Tier.Nightly, "0.4", Job)]
-    [TierData(Tier.Nightly, "0.4", "Nightly_job.2")]
-    [TierData(Tier.Nightly, "0.5", Job)]
-    [TierData(Tier.Nightly, "0.5", "Nightly_job.2")]
-    public async Task Job_InALeaseObjectOfTheRelease_MovesBetweenTheVersions(string release, string job)
+    [InlineData(Job)]
+    [InlineData("Nightly_job.2")]
+    public async Task Job_InALeaseObjectOfTheRelease_MovesBetweenTheVersions(string job)
     {
         await using var server = await LeaseObjectServer.StartAsync();
 
-        await MoveThereAndBackAsync(release, job, new() { ["MEMBER_KUBERNETES"] = server.Address });
+        await MoveThereAndBackAsync(job, new() { ["MEMBER_KUBERNETES"] = server.Address });
     }
 
-    [Theory]
+    [Fact]
     [Tier(Tier.Nightly)]
-    [InlineData("0.3")]
-    [InlineData("0.4")]
-    [InlineData("0.5")]
-    public async Task Job_InALeaseObjectOfARealApiServer_MovesBetweenTheVersions(string release)
+    public async Task Job_InALeaseObjectOfARealApiServer_MovesBetweenTheVersions()
     {
         using var client = await kubernetes.ConnectAsync("admin");
 
-        await MoveThereAndBackAsync(release, Job, new() { ["MEMBER_KUBERNETES"] = $"{client.BaseUri}" });
+        await MoveThereAndBackAsync(Job, new() { ["MEMBER_KUBERNETES"] = $"{client.BaseUri}" });
     }
 
     private static async Task HandOverAsync(string job, Member holder, Member successor)
@@ -78,11 +65,11 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
         Assert.True(long.Parse(next) > long.Parse(fence), $"The fencing number {next} follows {fence}.");
     }
 
-    private async Task MoveThereAndBackAsync(string release, string job, Dictionary<string, string> variables)
+    private async Task MoveThereAndBackAsync(string job, Dictionary<string, string> variables)
     {
         variables["MEMBER_JOB"] = job;
         var folder = versions.Rebuilt.CreateFolder();
-        using var old = new Member(versions[release].Released, folder, [], variables);
+        using var old = new Member((await versions.GetReleaseAsync()).Released, folder, [], variables);
         string[] settings = [$"Cluster:Seeds:0={await old.AskAsync("address")}", "Cluster:Tags:draining=true"];
         using var current = new Member(versions.Rebuilt, folder, settings, variables);
         await current.WaitAsync("members", "2");

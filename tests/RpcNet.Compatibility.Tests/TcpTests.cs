@@ -7,18 +7,11 @@ public sealed class TcpTests(Versions versions)
     private const string Tcp = "Transport:Engine=Tcp";
 
     [Theory]
-    [InlineData("0.2", true)]
-    [InlineData("0.2", false)]
-    [InlineData("0.3", true)]
-    [InlineData("0.3", false)]
-    [TierData(Tier.Nightly, "0.4", true)]
-    [TierData(Tier.Nightly, "0.4", false)]
-    [InlineData("0.5", true)]
-    [InlineData("0.5", false)]
-    public async Task Calls_BetweenAReleaseAndTheWorkingTree_AreAnswered(string release, bool releaseCalls)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Calls_BetweenTheReleaseAndTheWorkingTree_AreAnswered(bool releaseCalls)
     {
-        var caller = releaseCalls ? versions[release].Released : versions.Rebuilt;
-        var server = releaseCalls ? versions.Rebuilt : versions[release].Released;
+        var (caller, server) = await versions.GetPairAsync(releaseCalls);
         var folder = caller.CreateFolder();
 
         var facts = await Task.WhenAll(

@@ -8,15 +8,11 @@ public sealed class TopicTests(Versions versions)
     private const int FailedInvalidation = 6201;
 
     [Theory]
-    [InlineData("0.3", "Auto", false)]
-    [InlineData("0.3", "Tcp", true)]
-    [TierData(Tier.Nightly, "0.4", "Auto", false)]
-    [TierData(Tier.Nightly, "0.4", "Tcp", true)]
-    [InlineData("0.5", "Auto", false)]
-    [TierData(Tier.Nightly, "0.5", "Tcp", true)]
-    public async Task MessagesAndInvalidations_BetweenTheVersions_ArriveBothWays(string version, string engine, bool isRebuilt)
+    [InlineData("Auto", false)]
+    [InlineData("Tcp", true)]
+    public async Task MessagesAndInvalidations_BetweenTheVersions_ArriveBothWays(string engine, bool isRebuilt)
     {
-        var release = versions[version];
+        var release = await versions.GetReleaseAsync();
         var folder = release.Released.CreateFolder();
         var transport = $"Transport:Engine={engine}";
         using var old = new Member(release.Released, folder, [transport]);

@@ -4,66 +4,64 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests.Support;
 
-/// <summary>The releases, built from their commits, and the working tree. No file of the working tree says what a release had.</summary>
-public sealed class Versions : IAsyncLifetime
+/// <summary>The release, built from its commit, and the working tree.</summary>
+public sealed class Versions : IDisposable
 {
-    private static readonly string[] Names = ["0.2", "0.3", "0.4", "0.5"];
-
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("rpcnet-compatibility-");
-    private readonly Dictionary<string, Release> _releases = [];
+    private readonly Lazy<Task<Release>> _release;
 
-    /// <summary>For a test that runs once for each release.</summary>
-    public static TheoryData<string> Releases => [.. Names];
+    public Versions()
+    {
+        Rebuilt = new Installation(Repository.Root, GetBinaries(Repository.Root), _scratch);
+        _release = new(InstallAsync);
+    }
 
     /// <summary>Unlike in <see cref="Release.Upgraded"/>, the program's generated code is the working tree's too.</summary>
-    public Installation Rebuilt { get => Require(field); private set; } = null!;
-
-    public Release this[string name] => Require(_releases)[name];
-
-    public async ValueTask InitializeAsync()
+    public Installation Rebuilt
     {
-        if (Needs.WhyNoScripts is not null)
+        get
         {
-            return;
-        }
-
-        var root = Repository.Root;
-        Rebuilt = new Installation(root, GetBinaries(root), _scratch);
-        foreach (var name in Names)
-        {
-            _releases[name] = await InstallAsync(name, root);
+            // A fixture can't skip tests, so each one is skipped when it asks for a version.
+            Needs.Scripts();
+            return field;
         }
     }
 
-    public ValueTask DisposeAsync()
-    {
-        _scratch.Delete(recursive: true);
-        return default;
-    }
-
-    // A fixture can't skip tests, so each one is skipped when it asks for a version.
-    private static T Require<T>(T value)
+    /// <summary>Builds a project of tests/assets with the release's sources, and returns the root of those sources.</summary>
+    public static async Task<string> BuildWithReleaseAsync(string project)
     {
         Needs.Scripts();
-        return value;
+        Needs.History();
+        var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
+        string[] arguments = [script, Release.Name, project, Repository.Configuration];
+        return (await Shell.RunAsync(new("bash", arguments), TimeSpan.FromMinutes(20))).Trim();
     }
+
+    public Task<Release> GetReleaseAsync() => _release.Value;
+
+    /// <summary>Returns the release and the working tree, for the two ends of a call.</summary>
+    public async Task<(Installation Caller, Installation Server)> GetPairAsync(bool releaseCalls)
+    {
+        var released = (await GetReleaseAsync()).Released;
+        return releaseCalls ? (released, Rebuilt) : (Rebuilt, released);
+    }
+
+    public void Dispose() => _scratch.Delete(recursive: true);
 
     private static string GetBinaries(string root) => Repository.Binaries(Repository.Assets, Installation.App, root);
 
-    private async Task<Release> InstallAsync(string name, string root)
+    private async Task<Release> InstallAsync()
     {
-        var script = Path.Combine(root, "eng", "build-release.sh");
-        string[] arguments = [script, name, Installation.App, Repository.Configuration];
-        var release = (await Shell.RunAsync(new("bash", arguments), TimeSpan.FromMinutes(12))).Trim();
+        var release = await BuildWithReleaseAsync(Installation.App);
         var released = new Installation(release, GetBinaries(release), _scratch);
 
-        var upgraded = _scratch.CreateSubdirectory($"upgraded-{name}").FullName;
-        await Shell.RunAsync(new("cp", ["-R", $"{GetBinaries(root)}/.", upgraded]), TestDefaults.ProgramLimit);
+        var upgraded = _scratch.CreateSubdirectory("upgraded").FullName;
+        await Shell.RunAsync(new("cp", ["-R", $"{Rebuilt.Binaries}/.", upgraded]), TestDefaults.ProgramLimit);
         foreach (var file in (string[])[$"{Installation.App}.dll", $"{Installation.App}.pdb"])
         {
             File.Copy(Path.Combine(released.Binaries, file), Path.Combine(upgraded, file), overwrite: true);
         }
 
-        return new Release(released, new Installation(root, upgraded, _scratch));
+        return new Release(released, new Installation(Repository.Root, upgraded, _scratch));
     }
 }

@@ -15,33 +15,26 @@ public sealed class UpgradeTests
     };
 
     /// <summary>With the profile Wan, new pods need a minute until they count toward the quorum.</summary>
-    [Theory]
+    [Fact]
     [Tier(Tier.Nightly)]
-    [InlineData("0.1")]
-    [InlineData("0.2")]
-    [InlineData("0.3")]
-    [InlineData("0.4")]
-    [InlineData("0.5")]
-    public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
+    public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError()
     {
-        await UpgradeAndRollBackAsync(release, pods: 4, NewSettings);
+        await UpgradeAndRollBackAsync(pods: 4, NewSettings);
     }
 
     [Fact]
     public Task Pods_OfTheLastRelease_ReplacedWithTheSameSettingsAndBack_NoCallerSeesAnError() =>
-        UpgradeAndRollBackAsync("0.5", pods: 3, []);
+        UpgradeAndRollBackAsync(pods: 3, []);
 
-    /// <summary>Since 0.4, calls outlast a pause, and idempotent calls outlast an outage.</summary>
+    /// <summary>Calls outlast a pause, and idempotent calls outlast an outage.</summary>
     [Theory]
-    [TierData(Tier.Nightly, "0.4", "Auto")]
-    [TierData(Tier.Nightly, "0.4", "Tcp")]
-    [InlineData("0.5", "Auto")]
-    [TierData(Tier.Nightly, "0.5", "Tcp")]
-    public async Task Pods_OfThisVersionAndARelease_GetThroughPausesAndAnOutage(string release, string engine)
+    [InlineData("Auto")]
+    [TierData(Tier.Nightly, "Tcp")]
+    public async Task Pods_OfThisVersionAndTheRelease_GetThroughPausesAndAnOutage(string engine)
     {
         // The time itself is the subject: it's above the idle timeout.
         var silence = TimeSpan.FromSeconds(3.5);
-        var old = await BuildAsync(release);
+        var old = await BuildAsync();
         var settings = new Dictionary<string, string> { ["RpcNet__Transport__Engine"] = engine };
         await using var bed = await TestBed.CreateAsync();
         await TestBed.WaitReadyAsync(await bed.StartAsync("orders-0", settings: settings, program: old));
@@ -70,24 +63,23 @@ public sealed class UpgradeTests
         await bed.AssertNoFailuresAsync(except: (_, f) => f.At < cutAt || f.Method is "Place" or "List");
     }
 
-    /// <summary>Returns the program of a release.</summary>
-    private static async Task<string> BuildAsync(string release)
+    /// <summary>Returns the program of the release.</summary>
+    private static async Task<string> BuildAsync()
     {
         Needs.Scripts();
         await Requirements.CheckAsync();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
-        var root = await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration]);
+        var root = await Shell.RunAsync("bash", [script, "0.6", "RpcNet.Hosts.Node", Repository.Configuration]);
         return Repository.Executable(Repository.Assets, "RpcNet.Hosts.Node", root.Trim());
     }
 
-    /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
-    private static async Task UpgradeAndRollBackAsync(string release, int pods, Dictionary<string, string> newSettings)
+    private static async Task UpgradeAndRollBackAsync(int pods, Dictionary<string, string> newSettings)
     {
-        var old = await BuildAsync(release);
-        await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
+        var old = await BuildAsync();
+        await using var bed = await TestBed.CreateAsync();
         for (var i = 0; i < pods; i++)
         {
-            await TestBed.WaitReadyAsync(await StartAsync($"orders-{i}", old));
+            await TestBed.WaitReadyAsync(await bed.StartAsync($"orders-{i}", program: old));
         }
 
         await TestBed.WaitForViewAsync(bed.Pods);
@@ -104,13 +96,10 @@ public sealed class UpgradeTests
             {
                 var name = $"orders-{i}";
                 await bed.DeleteAsync(bed.Pods.Single(p => p.Name == name));
-                await TestBed.WaitReadyAsync(await StartAsync(name, program, settings));
+                await TestBed.WaitReadyAsync(await bed.StartAsync(name, settings: settings, program: program));
                 await TestBed.WaitForViewAsync(bed.Pods);
                 await bed.WaitForCallsAsync(20);
             }
         }
-
-        Task<Pod> StartAsync(string name, string program, Dictionary<string, string>? settings = null) =>
-            bed.StartAsync(name, settings: settings, program: program, advertisesPort: program == old && (release is "0.1" or "0.2"));
     }
 }

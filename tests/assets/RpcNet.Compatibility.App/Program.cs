@@ -15,20 +15,14 @@ await (args.Take(1).ToArray() switch
     ["optional-caller"] => OptionalParametersProbe.CallAsync(),
     ["optional-server"] => OptionalParametersProbe.ServeAsync(),
     ["forwarding-caller"] => OptionalParametersProbe.ForwardAsync(),
-    ["write-files"] => FilesProbe.WriteAsync(),
+    ["write-development"] => DevelopmentProbe.WriteAsync(),
+    ["open-development"] => DevelopmentProbe.OpenAsync(),
     ["open-files"] => FilesProbe.OpenAsync(),
-#if !RELEASE_0_2
     ["http"] => HttpProbe.RunAsync(),
     ["member"] => MemberProbe.RunAsync(),
-#endif
-#if !RELEASE_0_2 && !RELEASE_0_3
-    ["agent-files"] => AgentProbe.IssueAsync(),
     ["agent-caller"] => AgentProbe.CallAsync(),
     ["agent"] => AgentProbe.ServeAsync(),
-#endif
-#if !RELEASE_0_2 && !RELEASE_0_3 && !RELEASE_0_4
     ["jobs-caller"] => JobsProbe.CallAsync(),
     ["jobs-server"] => JobsProbe.ServeAsync(),
-#endif
     _ => throw new ArgumentException("Name one of the probes in Program.cs."),
 });

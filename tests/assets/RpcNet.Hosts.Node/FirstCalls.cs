@@ -1,4 +1,3 @@
-#if !RELEASE_0_1
 using System.Diagnostics;
 using RpcNet.Hosting;
 
@@ -29,4 +28,3 @@ internal sealed record FirstCalls(double Milliseconds, double NextMilliseconds)
         return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
     }
 }
-#endif

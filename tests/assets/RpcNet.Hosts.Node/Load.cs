@@ -56,9 +56,7 @@ internal sealed class Load(IServiceProvider services, HealthCheckService health,
 
                 Count(last!);
             },
-#if !RELEASE_0_1
             async id => Count(await orders.WithTimeout(Timeout).TrackAsync(id, CancellationToken.None)),
-#endif
         ];
         string[] names = ["Get", "Place", "List", "Track"];
         var open = new ConcurrentDictionary<Task, byte>();

@@ -4,7 +4,6 @@ using RpcNet.Cluster;
 namespace RpcNet.Hosts.Node;
 
 /// <summary>What the members of the cluster serve to each other.</summary>
-/// <remarks>RELEASE_0_1 is defined when this program is built with the sources of version 0.1, for upgrades.</remarks>
 [RpcService("hosts.v1.Orders")]
 public interface IOrders
 {
@@ -17,12 +16,10 @@ public interface IOrders
 
     /// <summary>Reads many.</summary>
     IAsyncEnumerable<Order> ListAsync(int count, CancellationToken cancellationToken = default);
-#if !RELEASE_0_1
 
-    /// <summary>A method that version 0.1 of this program doesn't have.</summary>
+    /// <summary>Reads too.</summary>
     [RpcMethod(Idempotent = true)]
     ValueTask<Order> TrackAsync(string id, CancellationToken cancellationToken = default);
-#endif
 }
 
 /// <summary>An order, and the member that answered.</summary>
@@ -48,10 +45,8 @@ internal sealed class Orders(IClusterMembership cluster) : IOrders
             yield return Make($"{i}");
         }
     }
-#if !RELEASE_0_1
 
     public ValueTask<Order> TrackAsync(string id, CancellationToken cancellationToken) => new(Make(id));
-#endif
 
     private Order Make(string id) => new(id, cluster.Local.Id.Value);
 }

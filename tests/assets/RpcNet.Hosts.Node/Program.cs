@@ -6,10 +6,6 @@ using RpcNet.Hosts.Node;
 // The application of docs/operate/kubernetes.md: a worker that also calls the others, with health checks over HTTP. Settings come from the
 // environment alone. It ends with its standard input, so that nothing outlives an interrupted test run.
 var builder = WebApplication.CreateSlimBuilder(args);
-#if RELEASE_0_1
-builder.Services.AddRpcNet().AddService<IOrders, Orders>().AddCluster(Configure).AddHealthService();
-builder.Services.AddRpcClient<IOrders>(o => o.Cluster.Tags = "role=worker");
-#else
 
 // It also stands for the three images of that page's deployments with several roles.
 switch (builder.Configuration["Image"])
@@ -29,7 +25,6 @@ switch (builder.Configuration["Image"])
         break;
 }
 
-#endif
 builder.Services.AddHealthChecks().AddRpcNet();
 builder.Services.AddSingleton<Load>();
 builder.Services.AddHostedService(static p => p.GetRequiredService<Load>());
@@ -38,10 +33,8 @@ var app = builder.Build();
 app.MapHealthChecks("/healthz/live", new() { Predicate = _ => false });
 app.MapHealthChecks("/healthz/ready", new() { Predicate = check => check.Tags.Contains("rpcnet"), ResponseWriter = DescribeAsync });
 app.MapGet("/members", ([FromServices] IClusterMembership cluster) => new { Ids = cluster.Members.Select(m => m.Id.Value), cluster.HasQuorum });
-#if !RELEASE_0_1
 app.MapDelete("/members/{id}", async (string id, [FromServices] IClusterMembership cluster) => await cluster.RemoveFailedAsync(new NodeId(id)));
 app.MapGet("/first-calls/{server}", FirstCalls.MeasureAsync);
-#endif
 app.MapGet("/calls", (Load load) => load.Calls);
 
 _ = Task.Factory.StartNew(

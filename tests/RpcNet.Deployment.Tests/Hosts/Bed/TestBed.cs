@@ -67,10 +67,8 @@ internal sealed class TestBed : IAsyncDisposable
     /// <param name="service">Its service, which has the same manifest under another name and certificates from the same authority.</param>
     /// <param name="settings">Further environment variables; they win over the manifest's.</param>
     /// <param name="program">The program, if not the one of the working tree.</param>
-    /// <param name="advertisesPort">Adds a port to the advertised address, which versions 0.1 and 0.2 need.</param>
     public async Task<Pod> StartAsync(
-        string name, int address = 0, string service = Orders, IReadOnlyDictionary<string, string>? settings = null, string? program = null,
-        bool advertisesPort = false)
+        string name, int address = 0, string service = Orders, IReadOnlyDictionary<string, string>? settings = null, string? program = null)
     {
         var tls = IssueSecret($"{service}-tls", [service, $"{service}.{NameServer.Domain}"]);
         var host = await AddHostAsync(name, address);
@@ -79,11 +77,6 @@ internal sealed class TestBed : IAsyncDisposable
         foreach (var key in environment.Where(static v => v.Value == Orders || v.Value.StartsWith($"{Orders}:", StringComparison.Ordinal)).Select(static v => v.Key).ToList())
         {
             environment[key] = service + environment[key][Orders.Length..];
-        }
-
-        if (advertisesPort)
-        {
-            environment["RpcNet__Cluster__AdvertiseAddress"] = $"{new IPEndPoint(host.Address, 0)}";
         }
 
         foreach (var (key, value) in settings ?? new Dictionary<string, string>())

@@ -3,7 +3,7 @@ using PolyType;
 
 namespace RpcNet.Compatibility.App.Contracts;
 
-/// <summary>The admin service as a member of version 0.2 has it on the wire.</summary>
+/// <summary>The admin service as it is on the wire.</summary>
 [RpcService("rpcnet.Admin")]
 public interface IAdmin
 {

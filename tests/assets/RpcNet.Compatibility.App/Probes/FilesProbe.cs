@@ -4,35 +4,20 @@ using RpcNet.Compatibility.App.Support;
 
 namespace RpcNet.Compatibility.App.Probes;
 
-/// <summary>Writes certificates with one version, and uses them with another.</summary>
+/// <summary>Uses the files that <c>rpcnet certs</c> has written to the current folder.</summary>
 internal static class FilesProbe
 {
-    public static async Task WriteAsync()
-    {
-        await Node.StartAsync();
-        string[] commands =
-        [
-            "init --cluster shop", "issue stolen --client -o stolen", "revoke stolen", "issue web --client -o web", "issue lost --client -o lost",
-            "issue alice --operator -o alice", "issue old -o old --host localhost --host 127.0.0.1",
-        ];
-        foreach (var command in commands)
-        {
-            await Tool.RunAsync($"certs {command}");
-        }
-
-        // A copy, since a host would silently replace development certificates that it can't read.
-        var data = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData);
-        File.Copy(Path.Combine(data, "rpcnet", "certs", "dev-ca.pem"), "dev-ca.pem");
-    }
-
     public static async Task OpenAsync()
     {
-        var development = await Node.StartAsync();
-        await AddAsync("development", $"call {development.Address} shop.v1.Orders/Clear --ca dev-ca.pem");
+        var shown = await Tool.RunAsync("certs show old");
+        Facts.Add("files", $"old {(shown.Contains("old.example", StringComparison.Ordinal) ? "has" : "lacks")} its host");
 
-        await Tool.RunAsync("certs show old");
-        await Tool.RunAsync("certs revoke lost");
-        await Tool.RunAsync("certs issue new -o new");
+        // The folder is new, so only the authority's record can tell the role.
+        var renewed = await Tool.RunAsync("certs issue alice --force -o renewed --authorities authorities");
+        Facts.Add("files", $"alice {(renewed.Contains("the operator", StringComparison.Ordinal) ? "keeps" : "loses")} the role");
+
+        await Tool.RunAsync("certs revoke lost --authorities authorities");
+        await Tool.RunAsync("certs issue new -o new --authorities authorities");
         var old = await Node.StartAsync(static rpc => rpc.AddCluster(), "Certificates:Directory=old");
         var added = await Node.StartAsync(static rpc => rpc.AddCluster(), "Certificates:Directory=new", $"Cluster:Seeds:0={old.Address}");
         var members = await added.Get<IClusterMembership>().WaitForAsync(static members => members.Length == 2, CancellationToken.None);

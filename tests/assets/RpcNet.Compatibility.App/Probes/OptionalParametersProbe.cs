@@ -41,7 +41,7 @@ internal static class OptionalParametersProbe
             channel.InvokeUnaryAsync(new RpcUnaryMethod<T, string>(service, method.Name, method.Request, method.Response), request, null, default);
     }
 
-    /// <summary>Calls as a gateway does. This code is compiled with a release that doesn't have the option.</summary>
+    /// <summary>Calls as a gateway does. The options aren't public.</summary>
     public static async Task ForwardAsync()
     {
         var channels = (await Node.StartAsync()).Get<IRpcChannelFactory>();
@@ -49,15 +49,11 @@ internal static class OptionalParametersProbe
         typeof(RpcCallOptions).GetProperty("IsForwarded", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(options, true);
         await ReportAsync("unary", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
         await ReportAsync("stream", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
-        if (typeof(RpcCallOptions).GetProperty("User", BindingFlags.Instance | BindingFlags.NonPublic) is { } user)
-        {
-            var forUser = new RpcCallOptions();
-            user.SetValue(forUser, Array.Empty<byte>());
-            await ReportAsync("user", () => channel.CreateClient<IOriginal>(forUser).JoinAsync(["a", "b"]).AsTask());
-            await ReportAsync("users", () => channel.CreateClient<IGrown>(forUser).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
-        }
 
-        await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
+        var forUser = new RpcCallOptions();
+        typeof(RpcCallOptions).GetProperty("User", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(forUser, Array.Empty<byte>());
+        await ReportAsync("user", () => channel.CreateClient<IOriginal>(forUser).JoinAsync(["a", "b"]).AsTask());
+        await ReportAsync("users", () => channel.CreateClient<IGrown>(forUser).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
         await Mailbox.PostAsync("done");
     }
 

@@ -16,7 +16,7 @@ internal sealed class ScriptedAdmin : IAdmin
     {
         var (time, span) = (DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(1.5));
         var members = Enumerable.Range(0, MemberStates).Select(state => new Member(
-            $"m{state}", $"name{state}", 1, "127.0.0.1:0", state, time, true, "slow", 0.5, 3, span, new() { ["zone"] = "eu" }, "1.0", "0.2", "late", time + span));
+            $"m{state}", $"name{state}", 1, "127.0.0.1:0", state, time, true, "slow", 0.5, 3, span, new() { ["zone"] = "eu" }, "1.0", "0.6.0", "late", time + span));
         var events = Enumerable.Range(0, EventKinds).Append(LaterKind)
             .Select(kind => new MemberEvent(time, kind, "m1", "m0", "text"));
         var traffic = new Traffic(

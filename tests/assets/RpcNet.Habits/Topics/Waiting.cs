@@ -40,7 +40,7 @@ internal static class Waiting
         var host = await stage.StartAsync(services =>
         {
             RpcNetStage.Join(services, seed);
-            services.AddRpcClient<IJobs>(RpcNetStage.Workers).AddFilter(CreateSigner("expires", () => $"{now + 30}"));
+            services.AddRpcClient<IJobs>(RpcNetStage.Workers).AddFilter(new Signer("expires", () => $"{now + 30}"));
         });
         var calls = StartTwentyJobs(host);
         while (calls.Count(call => !call.IsCompleted) is > 0 and var unfinished)
@@ -166,16 +166,10 @@ internal static class Waiting
             Interlocked.Add(ref now, 40);
             return "done";
         });
-        var signer = CreateSigner("authorization", () => $"Bearer {now + 30}");
+        var signer = new Signer("authorization", () => $"Bearer {now + 30}");
         var host = await stage.StartAsync(services => addClient(services).AddFilter(signer));
         return await StartTwentyJobs(host).TallyAsync();
     }
-
-    private static RpcInlineFilter CreateSigner(string header, Func<string> getSignature) => new((call, next) =>
-    {
-        call.RequestMetadata.Add(header, getSignature());
-        return next(call);
-    });
 
     private static List<Task<string>> StartTwentyJobs(IHost host)
     {
@@ -201,5 +195,14 @@ internal static class Waiting
             RpcNetStage.Join(services, worker);
             return services.AddRpcClient<IJobs>(RpcNetStage.Workers);
         };
+    }
+
+    private sealed class Signer(string header, Func<string> getSignature) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
+        {
+            context.RequestMetadata.Add(header, getSignature());
+            return next(context);
+        }
     }
 }
