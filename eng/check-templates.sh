@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs the templates from packed packages, generates both projects, builds them and runs them, the cluster with Native AOT.
+# Then it does the same with the templates of 0.6.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 [[ ${1:-} == -h || ${1:-} == --help ]] && { echo "usage: eng/check-templates.sh [--keep]   (packs HEAD, takes a few minutes; --keep leaves the folder)"; exit 0; }
@@ -8,9 +9,15 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_ENVIRONMENT=Developm
 repository=$PWD
 work=$(mktemp -d)
 pids=()
+stop() {
+  for pid in "${pids[@]}"; do
+    if kill "$pid" 2>/dev/null; then wait "$pid" 2>/dev/null || true; fi
+  done
+  pids=()
+}
 finish() {
   trap - EXIT
-  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null && wait "$pid" 2>/dev/null; done
+  stop
   [[ ${keep:-} ]] && echo "kept: $work" || rm -rf "$work"
 }
 trap finish EXIT
@@ -35,8 +42,6 @@ start() { # LOG COMMAND ...
   pids+=($!)
 }
 
-hive=(--debug:custom-hive "$work/hive")
-dotnet new install "$work/packages/RpcNet.Templates.$version.nupkg" "${hive[@]}" >/dev/null
 cat >"$work/nuget.config" <<CONFIG
 <configuration>
   <packageSources>
@@ -44,55 +49,59 @@ cat >"$work/nuget.config" <<CONFIG
   </packageSources>
 </configuration>
 CONFIG
-for template in service cluster; do
-  (
-    mkdir "$work/my-$template" && cd "$work/my-$template"
-    dotnet new "rpcnet-$template" -n "My.$template" -o . "${hive[@]}" >/dev/null
-    grep -rq 'RPCNET_VERSION\|PACKAGE_VERSION\|RpcNetService1\|RpcNetCluster1' --include=* . && fail "a placeholder is left in rpcnet-$template"
-    dotnet build -warnaserror --nologo -v:quiet >"$work/build.log" 2>&1 || fail "rpcnet-$template does not build" "$work/build.log"
-  )
-done
 
-# A test passes the ports that it has reserved.
-port=${SERVICE_PORT:-$((20000 + RANDOM % 10000))}
-cd "$work/my-service"
-app=bin/Debug/net10.0/My.service
-start "$work/service.log" "$app" --RpcNet:Listen:Address "127.0.0.1:$port"
-expect "$work/service.log" 30 "RpcNet listens on"
-"$app" --call you --RpcNet:Listen:Address "127.0.0.1:$port" >"$work/call.log" 2>&1 || fail "the client failed" "$work/call.log"
-reply=$(grep '^Hello' "$work/call.log") || fail "the client printed no answer" "$work/call.log"
-[[ $reply == "Hello you (after 0 others)" ]] || fail "the service answered: $reply"
-echo "rpcnet-service: $reply"
-
-cd "$work/my-cluster"
-dotnet publish -p:PublishAot=true -o native -warnaserror --nologo -v:quiet >"$work/build.log" 2>&1 ||
-  fail "rpcnet-cluster does not publish with Native AOT" "$work/build.log"
-app=native/My.cluster
-director=127.0.0.1:${DIRECTOR_PORT:-$((port + 1))}
-start "$work/director.log" "$app" --role director --RpcNet:Listen:Address "$director"
-expect "$work/director.log" 30 "RpcNet listens on"
-for i in 1 2; do start "$work/worker-$i.log" "$app" --role worker --RpcNet:Cluster:Seeds:0 "$director" --RpcNet:Cluster:Tags:label "worker-$i"; done
-worker=${pids[-1]}
-expect "$work/worker-1.log" 30 "Joined the cluster"
-expect "$work/worker-2.log" 30 "Joined the cluster"
-start "$work/client.log" "$app" --role client --RpcNet:Clients:IWork:Target "director:$director?role=worker"
-expect "$work/client.log" 30 "says worker-2"
-kill -KILL "$worker"
-lines=$(wc -l <"$work/client.log")
-sleep_until=$((SECONDS + 30))
-until tail -n +$((lines + 1)) "$work/client.log" | grep -q "says worker-1"; do
-  ((SECONDS < sleep_until)) || fail "the client did not go on after a worker was killed" "$work/client.log"
-  sleep 0.1
-done
-echo "rpcnet-cluster: $(grep -c 'says worker' "$work/client.log") calls answered, one worker killed"
-
-# The templates of each release build with these packages too. RpcNet.Compatibility.Tests runs those of 0.1.
-for release in 0.1:55d545a8ece0 0.2:8d1df2838187 0.3:f43d2140ae16 0.4:7820d0f459b7 0.5:05471526db91; do
-  mkdir "$work/${release%:*}"
-  git -C "$repository" archive "${release#*:}" templates/content | tar -xf - -C "$work/${release%:*}"
-  for project in "$work/${release%:*}"/templates/content/*/*.csproj; do
-    sed -i "s/RPCNET_VERSION/$version/" "$project"
-    dotnet build "$project" --nologo -v:quiet >"$work/build.log" 2>&1 || fail "$(basename "$project") of ${release%:*} does not build" "$work/build.log"
+check() { # NAME TEMPLATES
+  folder=$work/$1
+  mkdir "$folder"
+  hive=(--debug:custom-hive "$folder/hive")
+  dotnet new install "$2" "${hive[@]}" >/dev/null
+  for template in service cluster; do
+    (
+      mkdir "$folder/my-$template" && cd "$folder/my-$template"
+      dotnet new "rpcnet-$template" -n "My.$template" -o . "${hive[@]}" >/dev/null
+      grep -rq 'RPCNET_VERSION\|PACKAGE_VERSION\|RpcNetService1\|RpcNetCluster1' --include=* . && fail "a placeholder is left in rpcnet-$template"
+      dotnet build -warnaserror --nologo -v:quiet >"$folder/build.log" 2>&1 || fail "$1 rpcnet-$template does not build" "$folder/build.log"
+    )
   done
-  echo "templates of ${release%:*}: built"
-done
+
+  # A test passes the ports that it has reserved.
+  port=${SERVICE_PORT:-$((20000 + RANDOM % 10000))}
+  cd "$folder/my-service"
+  app=bin/Debug/net10.0/My.service
+  start "$folder/service.log" "$app" --RpcNet:Listen:Address "127.0.0.1:$port"
+  expect "$folder/service.log" 30 "RpcNet listens on"
+  "$app" --call you --RpcNet:Listen:Address "127.0.0.1:$port" >"$folder/call.log" 2>&1 || fail "the client failed" "$folder/call.log"
+  reply=$(grep '^Hello' "$folder/call.log") || fail "the client printed no answer" "$folder/call.log"
+  [[ $reply == "Hello you (after 0 others)" ]] || fail "the service answered: $reply"
+  echo "$1 rpcnet-service: $reply"
+
+  cd "$folder/my-cluster"
+  dotnet publish -p:PublishAot=true -o native -warnaserror --nologo -v:quiet >"$folder/build.log" 2>&1 ||
+    fail "$1 rpcnet-cluster does not publish with Native AOT" "$folder/build.log"
+  app=native/My.cluster
+  director=127.0.0.1:${DIRECTOR_PORT:-$((port + 1))}
+  start "$folder/director.log" "$app" --role director --RpcNet:Listen:Address "$director"
+  expect "$folder/director.log" 30 "RpcNet listens on"
+  for i in 1 2; do start "$folder/worker-$i.log" "$app" --role worker --RpcNet:Cluster:Seeds:0 "$director" --RpcNet:Cluster:Tags:label "worker-$i"; done
+  worker=${pids[-1]}
+  expect "$folder/worker-1.log" 30 "Joined the cluster"
+  expect "$folder/worker-2.log" 30 "Joined the cluster"
+  start "$folder/client.log" "$app" --role client --RpcNet:Clients:IWork:Target "director:$director?role=worker"
+  expect "$folder/client.log" 30 "says worker-2"
+  kill -KILL "$worker"
+  lines=$(wc -l <"$folder/client.log")
+  sleep_until=$((SECONDS + 30))
+  until tail -n +$((lines + 1)) "$folder/client.log" | grep -q "says worker-1"; do
+    ((SECONDS < sleep_until)) || fail "the client did not go on after a worker was killed" "$folder/client.log"
+    sleep 0.1
+  done
+  echo "$1 rpcnet-cluster: $(grep -c 'says worker' "$folder/client.log") calls answered, one worker killed"
+  stop
+}
+
+check current "$work/packages/RpcNet.Templates.$version.nupkg"
+
+# A project that was created with 0.6 and then updated its packages.
+git -C "$repository" archive edc977802f1b2287b0a00f837f60ecd63b57a44e templates/content | tar -xf - -C "$work"
+sed -i "s/PACKAGE_VERSION/$version/" "$work"/templates/content/*/.template.config/template.json
+check 0.6 "$work/templates/content"

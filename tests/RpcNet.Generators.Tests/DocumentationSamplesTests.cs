@@ -67,7 +67,7 @@ public sealed partial class DocumentationSamplesTests
 
     private static readonly string Docs = Path.Combine(Repository.Root, "docs");
 
-    private static readonly MetadataReference[] References =
+    internal static readonly MetadataReference[] References =
     [
         .. File.ReadLines(Path.Combine(Repository.Binaries(Repository.Assets, "RpcNet.Manual.References"), "References.txt"))
             .Select(static path => MetadataReference.CreateFromFile(path)),
@@ -102,7 +102,7 @@ public sealed partial class DocumentationSamplesTests
         Assert.Contains("CS0029", Assert.Single(Compile(Page)));
     }
 
-    private static List<string> Compile(string page)
+    internal static List<string> Compile(string page)
     {
         var trees = new List<SyntaxTree> { GeneratorHarness.Parse(Usings, "Usings.cs") };
         foreach (Match block in Block().Matches(page))

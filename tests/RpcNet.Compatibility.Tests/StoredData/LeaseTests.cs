@@ -2,8 +2,8 @@ using System.Text.Json;
 using k8s;
 using k8s.Models;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Tests.Coordination.Stores;
 using RpcNet.Compatibility.Tests.Support;
-using RpcNet.Coordination.Tests.Stores;
 
 namespace RpcNet.Compatibility.Tests.StoredData;
 
