@@ -1,5 +1,5 @@
 using BenchmarkDotNet.Attributes;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Microbenchmarks;
 

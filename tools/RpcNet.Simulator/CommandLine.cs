@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation.Scenarios;
 
 namespace RpcNet.Simulator;
 

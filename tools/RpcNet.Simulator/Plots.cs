@@ -1,6 +1,5 @@
 using System.Globalization;
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation.Scenarios;
 
 namespace RpcNet.Simulator;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Scenarios;
 
 namespace RpcNet.Simulator;
 
@@ -51,7 +51,7 @@ internal sealed record RunFile(
     }
 
     public Samples ToSamples() =>
-        Testing.Simulation.Scenarios.Samples.From(
+        Simulator.Scenarios.Samples.From(
             Samples, ulong.Parse(TraceHash, NumberStyles.HexNumber, CultureInfo.InvariantCulture), Notes);
 }
 

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Simulator;
 

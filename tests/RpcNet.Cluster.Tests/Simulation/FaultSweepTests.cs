@@ -1,4 +1,4 @@
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 

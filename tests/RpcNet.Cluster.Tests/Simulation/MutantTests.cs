@@ -1,5 +1,5 @@
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 

@@ -1,6 +1,5 @@
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 

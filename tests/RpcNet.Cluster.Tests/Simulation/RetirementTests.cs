@@ -1,6 +1,6 @@
 using RpcNet.Cluster.Swim;
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 

@@ -1,5 +1,4 @@
 using RpcNet.Simulator.Scenarios;
-using RpcNet.Testing.Simulation.Scenarios;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 

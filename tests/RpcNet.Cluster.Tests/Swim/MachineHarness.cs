@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Net;
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Swim;
 

@@ -1,5 +1,5 @@
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 using static RpcNet.Cluster.Tests.Swim.MachineHarness;
 
 namespace RpcNet.Cluster.Tests.Swim;

@@ -3,7 +3,7 @@ using System.Collections.Frozen;
 using System.Net;
 using Nerdbank.MessagePack;
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 using static RpcNet.Cluster.Tests.Swim.MachineHarness;
 
 namespace RpcNet.Cluster.Tests.Swim;

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Net;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Simulator.Scenarios;
 

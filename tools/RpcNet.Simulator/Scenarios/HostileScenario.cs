@@ -1,8 +1,7 @@
 using System.Globalization;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
-using RpcNet.Testing.Simulation;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Simulator.Scenarios;
 

@@ -1,5 +1,4 @@
-using RpcNet.Testing.Simulation;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Simulator.Scenarios;
 

@@ -1,6 +1,5 @@
 using RpcNet.Cluster;
-using RpcNet.Testing.Simulation;
-using RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Simulator.Scenarios;
 

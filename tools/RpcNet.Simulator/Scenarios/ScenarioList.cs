@@ -1,5 +1,3 @@
-using RpcNet.Testing.Simulation.Scenarios;
-
 namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>The scenarios of the package RpcNet.Testing, and those that only the tool has.</summary>

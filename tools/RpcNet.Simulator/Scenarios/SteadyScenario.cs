@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Nothing happens on a lossy network, and no node may fail.</summary>
 internal sealed class SteadyScenario : Scenario

@@ -1,7 +1,7 @@
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// Checks after every step of a simulation what must always be true. Unlike the nodes, it knows which nodes run and which

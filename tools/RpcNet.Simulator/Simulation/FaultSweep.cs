@@ -1,14 +1,12 @@
-using System.ComponentModel;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// Runs small clusters with random faults and then without, after which all views must be equal. The seed determines everything:
 /// the size of the cluster, its network, and the faults.
 /// </summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public static class FaultSweep
 {
     /// <summary>The length of a tick.</summary>
@@ -84,5 +82,4 @@ public static class FaultSweep
 /// <param name="TraceHash">A hash of everything that happened.</param>
 /// <param name="Steps">Inputs handled.</param>
 /// <param name="Violations">Broken invariants; empty when the protocol is correct.</param>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SweepResult(int Seed, ulong TraceHash, long Steps, IReadOnlyList<string> Violations);

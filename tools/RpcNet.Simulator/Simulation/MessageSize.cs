@@ -2,7 +2,7 @@ using Nerdbank.MessagePack;
 using RpcNet.Cluster.Swim;
 using static RpcNet.Cluster.Swim.SwimCodec;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>Counts the bytes of simulated messages, which are never encoded.</summary>
 internal static class MessageSize

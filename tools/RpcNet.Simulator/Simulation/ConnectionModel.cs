@@ -2,7 +2,7 @@ using System.Net;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Membership;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// Counts the connections that a real node would open for its messages. They're opened when they're needed, unless the receiver

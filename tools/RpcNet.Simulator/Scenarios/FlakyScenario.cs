@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Some nodes lose most of what they send, or fall silent every other 20 s.</summary>
 internal sealed class FlakyScenario : Scenario

@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using RpcNet.Cluster;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>A simulated cluster.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulationOptions
 {
     /// <summary>How many nodes there are at first.</summary>

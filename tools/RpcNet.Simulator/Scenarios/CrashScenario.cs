@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>One node is killed: each survivor must report it once, soon.</summary>
 internal sealed class CrashScenario : Scenario

@@ -1,4 +1,4 @@
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>Causes random faults in a simulation.</summary>
 internal sealed class RandomFaults(ClusterSimulation simulation, Random random)

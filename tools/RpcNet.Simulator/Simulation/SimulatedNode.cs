@@ -1,13 +1,11 @@
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Net;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>One simulated process: a state machine, and its conditions.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulatedNode
 {
     private readonly ClusterSimulation _simulation;

@@ -1,6 +1,6 @@
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>The events to come, by time, and in the order in which they were added among equals.</summary>
 /// <remarks>A heap with four branches. It only moves keys of 24 bytes, not the events.</remarks>

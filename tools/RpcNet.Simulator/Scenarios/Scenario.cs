@@ -1,9 +1,9 @@
 using System.ComponentModel;
+using RpcNet.Simulator.Simulation;
 
-namespace RpcNet.Testing.Simulation.Scenarios;
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>A course of events in a simulated cluster, and the figures that it's measured by.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class Scenario
 {
     /// <summary>All scenarios.</summary>

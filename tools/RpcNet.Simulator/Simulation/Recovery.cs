@@ -1,7 +1,7 @@
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// What must hold some time after the last fault, on each side of the network: its nodes list exactly each other, and they have the quorum if

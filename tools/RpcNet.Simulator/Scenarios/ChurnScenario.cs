@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Nodes come, go, crash and return all the time.</summary>
 internal sealed class ChurnScenario : Scenario

@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>The network splits and heals, while the seeds are down.</summary>
 internal sealed class PartitionScenario : Scenario

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>What the simulated network does to messages.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkConditions
 {
     /// <summary>The share of messages whose first transmission is lost, in each direction.</summary>

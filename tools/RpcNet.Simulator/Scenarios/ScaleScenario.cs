@@ -1,6 +1,7 @@
 using RpcNet.Cluster.Membership;
+using RpcNet.Simulator.Simulation;
 
-namespace RpcNet.Testing.Simulation.Scenarios;
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Cost and speed of large clusters. Above 2,000 nodes, all nodes know each other from the start.</summary>
 internal sealed class ScaleScenario : Scenario

@@ -1,4 +1,6 @@
-namespace RpcNet.Testing.Simulation.Scenarios;
+using RpcNet.Simulator.Simulation;
+
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Measures how long it takes until all nodes see new tags.</summary>
 internal sealed class TagsScenario : Scenario

@@ -1,7 +1,7 @@
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>What only simulations and tests read or set in a node's state machine.</summary>
 internal static class MachineAccess

@@ -2,7 +2,7 @@ using System.Net;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>The network between the nodes.</summary>
 public sealed partial class ClusterSimulation

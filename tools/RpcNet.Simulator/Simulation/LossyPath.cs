@@ -1,4 +1,4 @@
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// One direction of a QUIC connection over a path that loses packets. Lost packets are sent again, each time after twice the

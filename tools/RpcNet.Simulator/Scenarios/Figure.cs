@@ -1,14 +1,12 @@
-using System.ComponentModel;
 using System.Globalization;
 
-namespace RpcNet.Testing.Simulation.Scenarios;
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>A measured value and what it should be.</summary>
 /// <param name="Name">What was measured.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Unit">Its unit, or empty.</param>
 /// <param name="Target">The target, or null.</param>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Figure(string Name, double Value, string Unit, FigureTarget? Target = null)
 {
     /// <summary>Whether the target is met; null without one.</summary>
@@ -24,7 +22,6 @@ public sealed record Figure(string Name, double Value, string Unit, FigureTarget
 /// <summary>A range that a figure should fall into.</summary>
 /// <param name="Min">The least accepted value.</param>
 /// <param name="Max">The greatest accepted value.</param>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FigureTarget(double Min, double Max)
 {
     /// <summary>Whether the value is within.</summary>

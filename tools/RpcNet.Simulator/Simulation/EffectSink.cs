@@ -1,7 +1,7 @@
 using System.Net;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>Carries a simulated node's effects to the simulation.</summary>
 internal sealed class EffectSink(ClusterSimulation simulation, SimulatedNode node) : ISwimEffects

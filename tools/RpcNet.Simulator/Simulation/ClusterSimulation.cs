@@ -1,17 +1,15 @@
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Net;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>
 /// A cluster on virtual time: real protocol state machines, a simulated network, one queue of events, and one seed. Equal options
 /// and equal calls give equal runs, with the same <see cref="TraceHash"/>.
 /// </summary>
 /// <remarks>Not thread-safe. Several simulations can run in parallel.</remarks>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClusterSimulation
 {
     private readonly EventQueue _queue = new();

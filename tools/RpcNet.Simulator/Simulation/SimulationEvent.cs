@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Swim;
 
-namespace RpcNet.Testing.Simulation;
+namespace RpcNet.Simulator.Simulation;
 
 /// <summary>The kinds of <see cref="SimulationEvent"/>.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public enum SimulationEventKind
 {
     /// <summary>A member joined in the observer's view.</summary>
@@ -55,7 +53,6 @@ public enum SimulationEventKind
 /// <param name="Subject">The member that it's about; empty when it's about the observer.</param>
 /// <param name="Generation">The member's generation.</param>
 /// <param name="FarSide">Partition events: how many nodes the other side has.</param>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SimulationEvent(
     TimeSpan At,
     SimulationEventKind Kind,

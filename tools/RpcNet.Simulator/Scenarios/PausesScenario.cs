@@ -1,6 +1,7 @@
 using RpcNet.Cluster;
+using RpcNet.Simulator.Simulation;
 
-namespace RpcNet.Testing.Simulation.Scenarios;
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Processes pause at random, and no other node may fail because of it.</summary>
 internal sealed class PausesScenario : Scenario

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
-namespace RpcNet.Testing.Simulation.Scenarios;
+namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>Measured values by name, gathered over seeds. Not thread-safe; merge the samples of parallel runs.</summary>
-[Obsolete("Use RpcTestCluster."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Samples
 {
     private readonly SortedDictionary<string, List<double>> _values = new(StringComparer.Ordinal);
