@@ -35,7 +35,7 @@ public sealed class RpcServiceAttribute(string name) : Attribute
 
 /// <summary>Options for a method of a contract.</summary>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed partial class RpcMethodAttribute : Attribute
+public sealed class RpcMethodAttribute : Attribute
 {
     /// <summary>The method's name on the wire. The default is the C# name without "Async" at the end.</summary>
     public string? Name { get; set; }

@@ -103,7 +103,7 @@ public abstract class RpcMethod
 /// <summary>A unary method.</summary>
 /// <typeparam name="TRequest">The argument, a tuple of several arguments, or <see cref="RpcEmpty"/>.</typeparam>
 /// <typeparam name="TResponse">The result, or <see cref="RpcEmpty"/>.</typeparam>
-public sealed partial class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
+public sealed class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
 {
     /// <summary>Creates the descriptor.</summary>
     public RpcUnaryMethod(

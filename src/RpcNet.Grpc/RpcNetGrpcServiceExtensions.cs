@@ -38,7 +38,7 @@ public static class RpcNetGrpcServiceExtensions
             FindEndpoints = KestrelEndpoints.Find,
         };
         registration.AddService((map, services) => service.AddTo(map, registration.Name, services), service.MethodNames, served);
-        registration.Served.Add((_, services) => IgnoredLimits.Report<TService>(registration.Name, services));
+        registration.Served.Add((_, services) => IgnoredLimits.Report<TService>(services));
         return builder;
     }
 }

@@ -19,7 +19,7 @@ public static partial class RpcNetServiceCollectionExtensions
     /// <param name="services">The host's services.</param>
     /// <param name="target">
     /// The target, such as <c>"orders.example:16000"</c> or <c>"cluster:role=worker"</c> (see <see cref="RpcClientOptions.Target"/>). Null
-    /// uses the setting <c>RpcNet:Clients:&lt;name&gt;:Target</c>. A text without a colon is taken as <paramref name="name"/>.
+    /// uses the setting <c>RpcNet:Clients:&lt;name&gt;:Target</c>.
     /// </param>
     /// <param name="name">
     /// The client's key in <c>RpcNet:Clients</c>. Null uses the name of the interface. Needed for a second client of the same contract,
@@ -30,19 +30,6 @@ public static partial class RpcNetServiceCollectionExtensions
     public static IRpcClientBuilder AddRpcClient<TService>(this IServiceCollection services, string? target = null, string? name = null)
         where TService : class
     {
-        if (name is null && target is { Length: > 0 } && !target.Contains(':', StringComparison.Ordinal))
-        {
-            // In programs of 0.1, this argument is the name.
-            name = target;
-            target = null;
-            AddCore(services).NamesInPlaceOfTargets.Add(name);
-            AddressAsName.AddPlaceholderIfAddress(services, typeof(TService), name);
-        }
-        else if (name is null)
-        {
-            AddressAsName.RemovePlaceholder(services, typeof(TService));
-        }
-
         var builder = RegisterClient(services, typeof(TService), target, name);
         var factory = new ClientFactory(typeof(TService), builder.Name, name, static i => RpcContracts.Get<TService>().CreateClient(i));
         services.TryAddSingleton<ChannelLookup>(static p => p.GetRequiredService<ClientChannels>().GetChannel);
@@ -75,7 +62,9 @@ public static partial class RpcNetServiceCollectionExtensions
         if (target is not null && !target.Contains(':', StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"'{target}' isn't a target: it {TargetRules.WithFix(TargetRules.Forms, target)}.", nameof(target));
+                $"'{target}' isn't a target: it {TargetRules.WithFix(TargetRules.Forms, target)}. "
+                    + $"To name the client instead, write name: \"{target}\".",
+                nameof(target));
         }
 
         var key = name ?? type.Name;

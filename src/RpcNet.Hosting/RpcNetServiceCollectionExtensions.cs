@@ -136,7 +136,6 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<RpcNetRegistration>(), p.GetService<IHostEnvironment>(), TimeProvider.System));
         services.AddSingleton<IValidateOptions<RpcNetOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton<IConfigureOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
-        services.AddSingleton<IPostConfigureOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton<IValidateOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton(static p => new RpcNetSettings(
             () => p.GetRequiredService<IOptions<RpcNetOptions>>().Value,
@@ -220,7 +219,7 @@ public static partial class RpcNetServiceCollectionExtensions
     private static RpcServer CreateServer(IServiceProvider provider, ServerRegistration registration, ServerAuthorization authorization)
     {
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
-        var serving = options.GetServer(registration.Name);
+        var serving = options.Server;
         var scopes = provider.GetRequiredService<IServiceScopeFactory>();
         var peers = provider.GetRequiredService<PeerVerdicts>();
         var forwards = provider.GetRequiredService<RpcNetSettings>().HasForwardingClient;

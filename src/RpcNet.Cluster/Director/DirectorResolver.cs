@@ -73,21 +73,16 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 
     public bool LooksUpNames => _directors.Any(static director => !IPEndPoint.TryParse(director, out _));
 
-    public bool IsFollowing => _followed?.Watches.Exists(static w => w.View is not null) == true;
-
     public IReadOnlyList<string> Directors => _directors;
 
     public Func<bool>? NeedsAll { get; set; }
-
-    /// <summary>Whether the tags only narrow the workers.</summary>
-    public bool IsAmongWorkers { get; init; }
 
     /// <summary>Null if the client has no token.</summary>
     public DirectorCredentials? Credentials { get; init; }
 
     /// <summary>Whether the director that has this registry will report one of its members to this client.</summary>
     public bool Expects(WorkerRegistry director, RpcEndpoint member) =>
-        !_isRefused && director.ListForClient(TagExpression.Parse(_tags), !IsAmongWorkers).Contains(member);
+        !_isRefused && director.ListForClient(TagExpression.Parse(_tags), amongAllMembers: true).Contains(member);
 
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -101,7 +96,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
                 SendsToken = Credentials is not null && o.Tls.SelectIdentity?.Invoke() is null,
                 Check = view => CheckCluster(index, view.Cluster, isConnected),
             }).ToList();
-        var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
+        var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = true };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var forAll = request with { MaxWorkers = int.MaxValue };
         var running = Task.WhenAll(watches.Select(w => w.RunAsync(() => NeedsAll?.Invoke() == true ? forAll : request, stopping.Token)));

@@ -8,7 +8,7 @@ using RpcNet.Transports;
 namespace RpcNet.Cluster;
 
 /// <summary>Creates targets for processes outside a cluster that call its workers.</summary>
-public static class DirectorTarget
+internal static class DirectorTarget
 {
     /// <summary>Creates a target with the workers that a director reports.</summary>
     /// <param name="directors">
@@ -19,6 +19,7 @@ public static class DirectorTarget
     /// <param name="configure">Returns the options of the channel to a director.</param>
     /// <param name="loggerFactory">Where to log.</param>
     /// <param name="timeProvider">The clock.</param>
+    /// <param name="credentials">Null if the client has no token.</param>
     /// <exception cref="FormatException">A director isn't of the form "host:port".</exception>
     /// <exception cref="TagExpressionException">The tags are malformed.</exception>
     public static RpcTarget Create(
@@ -27,17 +28,7 @@ public static class DirectorTarget
         ITransport transport,
         Func<RpcTarget, RpcChannelOptions> configure,
         ILoggerFactory? loggerFactory = null,
-        TimeProvider? timeProvider = null) => Create(directors, tags, isAmongWorkers: false, transport, configure, loggerFactory, timeProvider);
-
-    /// <summary>Creates a target whose tags may only narrow the workers, as those of 0.1 do.</summary>
-    internal static RpcTarget Create(
-        string directors,
-        string? tags,
-        bool isAmongWorkers,
-        ITransport transport,
-        Func<RpcTarget, RpcChannelOptions> configure,
-        ILoggerFactory? loggerFactory,
-        TimeProvider? timeProvider,
+        TimeProvider? timeProvider = null,
         DirectorCredentials? credentials = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(directors);
@@ -52,10 +43,6 @@ public static class DirectorTarget
         var expression = TagExpression.Parse(tags).ToString();
         return new RpcTarget(
             $"director:{string.Join(',', addresses)}{(expression.Length > 0 ? $"?{expression}" : "")}",
-            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider)
-            {
-                IsAmongWorkers = isAmongWorkers,
-                Credentials = credentials,
-            });
+            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider) { Credentials = credentials });
     }
 }

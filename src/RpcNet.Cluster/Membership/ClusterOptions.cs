@@ -1,4 +1,3 @@
-using System.Globalization;
 using RpcNet.Balancing;
 using RpcNet.Input;
 using RpcNet.Validation;
@@ -99,18 +98,6 @@ public sealed class ClusterOptions
     /// <summary>Changes single settings of the protocol, for tests and the simulator.</summary>
     internal Action<Swim.SwimSettings>? AdjustProtocol { get; set; }
 
-    /// <summary>A tag expression that every member must match to get calls; null lets targets choose among all members.</summary>
-    internal string? WorkerFilter { get; set; }
-
-    /// <summary>The most members that this node accepts; null for the profile's limit.</summary>
-    internal int? MemberLimit { get; set; }
-
-    /// <summary>The most bytes of a member's tags; null for the profile's limit.</summary>
-    internal int? TagBytesLimit { get; set; }
-
-    /// <summary>The most bytes of a gossip message; null for the profile's limit.</summary>
-    internal int? MessageBytesLimit { get; set; }
-
     /// <summary>Checks all values. Each message names the configuration key, the value, and what is accepted.</summary>
     /// <param name="section">The configuration section to name.</param>
     /// <returns>One message for each mistake; none when all values are right.</returns>
@@ -139,19 +126,7 @@ public sealed class ClusterOptions
         settings.DeadMemberRetention = DeadMemberRetention;
         settings.Partition.Quorum = Quorum;
         settings.Partition.StaticQuorum = StaticQuorum;
-        settings.MaxMembers = MemberLimit ?? settings.MaxMembers;
-        settings.MaxTagBytes = TagBytesLimit ?? settings.MaxTagBytes;
-        settings.MaxMessageBytes = MessageBytesLimit ?? settings.MaxMessageBytes;
         AdjustProtocol?.Invoke(settings);
         return settings;
-    }
-
-    /// <summary>Sets the tag "capacity". Zero leaves it as it is.</summary>
-    internal void SetCapacity(double capacity)
-    {
-        if (capacity != 0)
-        {
-            Tags["capacity"] = capacity.ToString(CultureInfo.InvariantCulture);
-        }
     }
 }

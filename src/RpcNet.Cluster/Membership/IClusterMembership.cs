@@ -27,7 +27,7 @@ public interface IClusterMembership
     /// Why the other members currently exclude the local node: another process has the same node id, or too few of this node's
     /// messages arrive. Null when they don't. An excluded node keeps trying to come back.
     /// </summary>
-    string? Exclusion => null;
+    string? Exclusion { get; }
 
     /// <summary>The members that <paramref name="filter"/> accepts, in order of id.</summary>
     ImmutableArray<ClusterMember> MembersWithTags(Func<ClusterMember, bool> filter);
@@ -94,8 +94,7 @@ public interface IClusterMembership
     /// <exception cref="InvalidOperationException">The member is alive.</exception>
     /// <exception cref="ObjectDisposedException">The node is disposed.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
-    ValueTask<bool> RemoveFailedAsync(NodeId id, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} doesn't remove members.");
+    ValueTask<bool> RemoveFailedAsync(NodeId id, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// How likely a member has failed, as φ: 0 right after a message from it; at 1 the chance that it's alive and only late is 10

@@ -27,10 +27,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     private const int MaxSelectors = 1024;
 
-    private readonly TagExpression _workerTags;
-    private readonly TagExpression? _filter;
-    private readonly IClusterMembership? _membership;
-    private readonly string? _director;
+    private readonly TagExpression _workerTags = TagExpression.Parse(WorkerTags);
+    private readonly IClusterMembership _membership;
     private readonly ConcurrentDictionary<string, EndpointSelector> _selectors = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TagExpression> _called = new(StringComparer.Ordinal);
     private readonly EndpointSelector _workers;
@@ -61,42 +59,21 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         ILoggerFactory? loggerFactory = null,
         TimeProvider? timeProvider = null,
         int? seed = null)
-        : this(membership, transport, connections, balancing, loggerFactory, timeProvider, seed, filter: null)
-    {
-    }
-
-    /// <param name="filter">A tag expression that defines the workers and narrows every other expression; null for none.</param>
-    internal WorkerRegistry(
-        IClusterMembership membership,
-        ITransport? transport,
-        RpcChannelOptions? connections,
-        RpcBalancingOptions? balancing,
-        ILoggerFactory? loggerFactory,
-        TimeProvider? timeProvider,
-        int? seed,
-        string? filter)
         : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed),
-            balancing, loggerFactory, timeProvider, seed, filter)
+            balancing, loggerFactory, timeProvider, seed)
     {
-        Transport = transport;
         Endpoints.FindCanary = connections?.FindCanary;
     }
 
-    /// <param name="director">Without a membership: the name of the target that reports the workers.</param>
     internal WorkerRegistry(
-        IClusterMembership? membership,
+        IClusterMembership membership,
         SubchannelPool? subchannels,
         RpcBalancingOptions? balancing,
         ILoggerFactory? loggerFactory,
         TimeProvider? timeProvider,
-        int? seed,
-        string? filter = null,
-        string? director = null)
+        int? seed)
     {
-        ArgumentNullException.ThrowIfNull(membership ?? (object?)director, nameof(membership));
-        _director = director;
-        _filter = filter is null ? null : TagExpression.Parse(filter);
-        _workerTags = _filter ?? TagExpression.Parse(WorkerTags);
+        ArgumentNullException.ThrowIfNull(membership);
         balancing ??= new RpcBalancingOptions();
         if (balancing.Validate("RpcNet:Cluster:Balancing").FirstOrDefault() is { } complaint)
         {
@@ -109,8 +86,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         _logger = SafeLogger.Create<WorkerRegistry>(loggerFactory);
         _watchKey = random.Next();
         Endpoints = new EndpointPool(
-            director ?? "the cluster", balancing, time, random, _logger,
-            resolved => new Worker(this, resolved), () => membership?.Local.GetTag("zone"));
+            "the cluster", balancing, time, random, _logger,
+            resolved => new Worker(this, resolved), () => membership.Local.GetTag("zone"));
         _members = Endpoints.CreateSelector("the cluster's members");
         _workers = AddSelector(_workerTags);
         _subchannels = subchannels;
@@ -158,13 +135,10 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     internal bool HasHadWorkers { get; private set; }
 
-    /// <summary>The engine of the connections to workers; null if there are none.</summary>
-    internal ITransport? Transport { get; }
-
     /// <summary>The host of the local member.</summary>
     internal LocalHost? Host { get; init; }
 
-    internal string? ClusterName => _membership?.Local.ClusterName;
+    internal string? ClusterName => _membership.Local.ClusterName;
 
     /// <summary>
     /// Returns the members with certain tags as the target of a channel. The channel uses this registry's view of them and, by default, its
@@ -180,7 +154,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         RememberCalled(tags);
         StartWatchingLoad();
         var name = NameOf(expression);
-        return new RpcTarget(name, balancing => Endpoints.CreateSelector(name, e => Matches(expression, e), balancing), shareConnections ? _subchannels : null);
+        return new RpcTarget(name, balancing => Endpoints.CreateSelector(name, e => expression.Matches(e.Tags), balancing), shareConnections ? _subchannels : null);
     }
 
     /// <summary>Returns the members that match a tag expression, in any state, ordered by id.</summary>
@@ -201,7 +175,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
             _started = true;
             Endpoints.Follow(
-                new MembershipResolver(_membership!.SubscribeAsync, Host),
+                new MembershipResolver(_membership.SubscribeAsync, Host),
                 _subchannels is null ? static _ => false : _subchannels.IsConnected);
             Endpoints.Start();
         }
@@ -215,7 +189,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <exception cref="TagExpressionException">The expression is malformed.</exception>
     public bool TrySelect(string? expression, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out WorkerLease? lease)
     {
-        lease = TryLease(expression, key: null, []);
+        lease = TryLease(expression, []);
         return lease is not null;
     }
 
@@ -227,7 +201,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// Unavailable: no member matches, or none of them is ready for calls; the message lists the members there are. ResourceExhausted: all
     /// matching members are at their limit of calls.
     /// </exception>
-    public WorkerLease Select(string? expression = null, params ReadOnlySpan<Worker> exclude) => Lease(expression, key: null, exclude);
+    public WorkerLease Select(string? expression = null, params ReadOnlySpan<Worker> exclude) =>
+        TryLease(expression, exclude) ?? throw GetSelector(expression).CreateFault(exclude);
 
     /// <summary>Returns the member that listens at an address, or null.</summary>
     public Worker? FindByAddress(IPEndPoint address)
@@ -262,15 +237,12 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     internal SubchannelLease Use(Worker member) =>
         _subchannels?.Use(member) ?? throw new InvalidOperationException("The registry was created without a transport.");
 
-    internal WorkerLease Lease(string? expression, string? key, ReadOnlySpan<Worker> exclude) =>
-        TryLease(expression, key, exclude) ?? throw GetSelector(expression).CreateFault(exclude);
-
-    internal WorkerLease? TryLease(string? expression, string? key, ReadOnlySpan<Worker> exclude)
+    private WorkerLease? TryLease(string? expression, ReadOnlySpan<Worker> exclude)
     {
         StartWatchingLoad();
         var selector = GetSelector(expression);
         RememberCalled(expression);
-        return selector.TrySelect(selector.Route(key), exclude, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
+        return selector.TrySelect(selector.Route(null), exclude, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
     }
 
     /// <summary>Notes that this process, or a client of its director, calls the members with certain tags.</summary>
@@ -285,16 +257,13 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     /// <summary>Whether a member with these tags would get calls that no current member can take.</summary>
     internal bool IsMissed(IReadOnlyDictionary<string, string> tags) => _called.Values.Append(_workerTags)
-        .Any(called => called.Matches(tags) && !_members.Endpoints.Any(member => Matches(called, member)));
-
-    /// <summary>Narrows a tag expression to the workers.</summary>
-    internal string AmongWorkers(string? tags) => TargetParts.AmongWorkers(tags, hasFilter: _filter is not null);
+        .Any(called => called.Matches(tags) && !_members.Endpoints.Any(member => called.Matches(member.Tags)));
 
     /// <summary>Returns the members that a director reports to a client.</summary>
     internal List<Worker> ListForClient(TagExpression expression, bool amongAllMembers)
     {
         var candidates = amongAllMembers && !expression.IsAny ? Members : Workers;
-        return [.. candidates.Where(w => w.State != RpcEndpointState.Gone && Matches(expression, w))];
+        return [.. candidates.Where(w => w.State != RpcEndpointState.Gone && expression.Matches(w.Tags))];
     }
 
     internal bool IsWorker(RpcEndpoint endpoint) => _workerTags.Matches(endpoint.Tags);
@@ -316,7 +285,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         RoutingLog.Reported(_logger, worker.Label, reporters, quorum, reason);
     }
 
-    internal static SubchannelPool? CreateSubchannels(
+    private static SubchannelPool? CreateSubchannels(
         ITransport? transport, RpcChannelOptions? options, ILoggerFactory? loggerFactory, TimeProvider? time, int? seed)
     {
         if (transport is null)
@@ -335,8 +304,6 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     }
 
     private static ImmutableArray<Worker> ToWorkers(ImmutableArray<RpcEndpoint> endpoints) => [.. endpoints.Cast<Worker>()];
-
-    internal bool Matches(TagExpression expression, RpcEndpoint member) => expression.Matches(member.Tags) && _filter?.Matches(member.Tags) != false;
 
     /// <summary>Reports members that have become workers, and those that are no longer workers. Handles one list at a time.</summary>
     private void OnListChanged()
@@ -393,8 +360,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     }
 
     /// <summary>The pool tells its targets apart by their names.</summary>
-    private string NameOf(TagExpression tags) =>
-        _director is null ? $"cluster:{tags}" : $"{_director.Split('?')[0]}?{tags}".TrimEnd('?');
+    private static string NameOf(TagExpression tags) => $"cluster:{tags}";
 
     private EndpointSelector AddSelector(TagExpression expression)
     {
@@ -403,7 +369,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
             var text = expression.ToString();
             if (!_selectors.TryGetValue(text, out var selector))
             {
-                selector = Endpoints.CreateSelector(NameOf(expression), e => Matches(expression, e), keep: _selectors.Count < MaxSelectors);
+                selector = Endpoints.CreateSelector(NameOf(expression), e => expression.Matches(e.Tags), keep: _selectors.Count < MaxSelectors);
                 if (_selectors.Count < MaxSelectors)
                 {
                     _selectors[text] = selector;

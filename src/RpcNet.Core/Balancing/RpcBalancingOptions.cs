@@ -57,9 +57,6 @@ public sealed class RpcBalancingOptions
     /// </summary>
     public IEnumerable<string> Validate(string section) => OptionRules.Check(this, section);
 
-    /// <summary>Sets <see cref="EjectionTime"/> from a value of 0.1, which may be beyond today's range.</summary>
-    internal void SetEjectionTime(TimeSpan time) => EjectionTime = time < TimeSpan.FromMinutes(5) ? time : TimeSpan.FromMinutes(5);
-
     /// <summary>Returns these options with the cluster's limits and times in place of those that have their default values.</summary>
     internal RpcBalancingOptions Over(RpcBalancingOptions cluster)
     {

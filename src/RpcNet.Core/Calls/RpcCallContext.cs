@@ -54,11 +54,7 @@ public abstract class RpcCallContext
     /// that isn't authenticated. A server's filter can set another user. On a client, the user has no claims and can't be set.
     /// </summary>
     /// <remarks>Each call has its own object, so claims that are added to it don't affect other calls.</remarks>
-    public virtual ClaimsPrincipal User
-    {
-        get => Items.TryGetValue(typeof(ClaimsPrincipal), out var kept) && kept is ClaimsPrincipal user ? user : User = new ClaimsPrincipal(new ClaimsIdentity());
-        set => Items[typeof(ClaimsPrincipal)] = value;
-    }
+    public abstract ClaimsPrincipal User { get; set; }
 
     /// <summary>
     /// The services. On a server, they have the scope of the call. On a client, they have the scope that the client was injected in while

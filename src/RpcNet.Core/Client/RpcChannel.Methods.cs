@@ -67,20 +67,12 @@ public sealed partial class RpcChannel
     {
         ArgumentNullException.ThrowIfNull(call);
         var contract = RpcContracts.Get<TService>();
-        return await CallEachAsync(CallOneAsync, options, maxParallelCalls, cancellationToken).ConfigureAwait(false);
-
-        ValueTask<TResult> CallOneAsync(RpcInvoker server, CancellationToken token) => call(contract.CreateClient(server, options), token);
-    }
-
-    internal async ValueTask<ImmutableArray<RpcEndpointOutcome<TResult>>> CallEachAsync<TResult>(
-        Func<RpcInvoker, CancellationToken, ValueTask<TResult>> call,
-        RpcCallOptions? options,
-        int maxParallelCalls,
-        CancellationToken cancellationToken)
-    {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxParallelCalls, 1);
         var endpoints = await _context.ListAsync(options, cancellationToken).ConfigureAwait(false);
-        return await new CallToAll<TResult>(_context, endpoints, call).RunAsync(maxParallelCalls, cancellationToken).ConfigureAwait(false);
+        var calls = new CallToAll<TResult>(_context, endpoints, CallOneAsync);
+        return await calls.RunAsync(maxParallelCalls, cancellationToken).ConfigureAwait(false);
+
+        ValueTask<TResult> CallOneAsync(RpcInvoker server, CancellationToken token) => call(contract.CreateClient(server, options), token);
     }
 
     /// <summary>Returns an invoker that calls one of the target's servers (<see cref="Endpoints"/>). It doesn't retry.</summary>

@@ -115,8 +115,6 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>Whether the channel is open and has begun to look for its servers.</summary>
     internal bool FollowsServers => !_context.IsClosed && _selector.Pool.IsStarted;
 
-    internal double AvailableRetries => _context.Budget.Available;
-
     private IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
 
     /// <summary>Creates a client of a contract.</summary>
@@ -188,7 +186,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         time,
         logger)
     {
-        Options = options.OfServer is null ? options : null,
+        Options = options,
     };
 
     /// <returns>Why a server that this channel is connected to isn't a certain member; null if nothing speaks against it.</returns>

@@ -15,17 +15,11 @@ namespace RpcNet.Client;
 /// <summary>The target of a channel, and how the channel connects and calls.</summary>
 public sealed class RpcChannelOptions
 {
-    private RpcTarget _target = null!;
-
     /// <summary>
     /// What to call: an address such as <c>"10.0.0.5:16000"</c>, a name such as <c>"orders.example:16000"</c>, which stands for all of its
     /// addresses, or the members of a cluster.
     /// </summary>
-    public RpcTarget Target
-    {
-        get => _target;
-        init => _target = value;
-    }
+    public RpcTarget Target { get; init; } = null!;
 
     /// <summary>The client's TLS options.</summary>
     public required TlsClientOptions Tls { get; init; }
@@ -127,14 +121,6 @@ public sealed class RpcChannelOptions
     /// <summary>Tells a server which connections belong to one caller. Without a host, the channel stands for it.</summary>
     internal int HostId { get => Host?.Id ?? field; } = RandomNumberGenerator.GetInt32(1, int.MaxValue);
 
-    /// <summary>Returns the options of the connections to a server; null if these options apply to all.</summary>
-    internal Func<EndPoint, RpcChannelOptions>? OfServer { get; init; }
-
-    /// <summary>For options whose connections are made with other options. It trusts no server.</summary>
-    internal static TlsClientOptions NoTls { get; } = new() { ValidateServer = static _ => "these options aren't meant for connections" };
-
-    internal void SetTarget(RpcTarget target) => _target = target;
-
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Validate()
     {
@@ -194,7 +180,7 @@ public sealed class RpcChannelOptions
     /// <summary>Copies these options for one of the target's servers.</summary>
     internal RpcChannelOptions For(EndPoint server, ResolvedEndpoint? resolved = null)
     {
-        var copy = (RpcChannelOptions)(OfServer?.Invoke(server) ?? this).MemberwiseClone();
+        var copy = (RpcChannelOptions)MemberwiseClone();
         copy.EndPoint = server;
         copy.Resolved = resolved;
         return copy;

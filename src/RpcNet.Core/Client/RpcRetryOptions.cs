@@ -41,9 +41,6 @@ public sealed class RpcRetryOptions
     [AllowedRange(0.5, 0.999)]
     public double? HedgingPercentile { get; set; }
 
-    /// <summary>The statuses after which an idempotent call that may have run is sent again; null for the usual rules.</summary>
-    internal IReadOnlyCollection<RpcStatusCode>? RepeatedStatuses { get; set; }
-
     /// <summary>
     /// Returns an error message for each invalid value, with its key in the configuration section <paramref name="section"/>.
     /// </summary>

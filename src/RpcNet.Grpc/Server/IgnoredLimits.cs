@@ -10,19 +10,17 @@ namespace RpcNet.Grpc.Server;
 /// <summary>Warns if a service has a limit that only Kestrel applies.</summary>
 internal static partial class IgnoredLimits
 {
-    /// <param name="server">The server's name; null for the process's own.</param>
-    /// <param name="services">The host's services.</param>
-    public static void Report<TService>(string? server, IServiceProvider services)
+    public static void Report<TService>(IServiceProvider services)
         where TService : class
     {
         var settings = services.GetRequiredService<RpcNetSettings>();
         var own = services.GetRequiredService<IOptions<GrpcServiceOptions<TService>>>().Value;
         var wanted = own.MaxReceiveMessageSizeSpecified ? own : services.GetRequiredService<IOptions<GrpcServiceOptions>>().Value;
-        var actual = settings.Options.GetServer(server).MaxMessageBytes;
+        var actual = settings.Options.Server.MaxMessageBytes;
         if (wanted is { MaxReceiveMessageSizeSpecified: true, MaxReceiveMessageSize: { } limit } && limit != actual)
         {
             var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.Grpc");
-            LogIgnored(logger, typeof(TService).Name, limit, actual, $"{settings.Section}:{(server is null ? "Server" : $"Servers:{server}")}:MaxMessageBytes");
+            LogIgnored(logger, typeof(TService).Name, limit, actual, $"{settings.Section}:Server:MaxMessageBytes");
         }
     }
 

@@ -22,7 +22,7 @@ internal static class CertificateMetrics
     private static IEnumerable<Measurement<double>> Measure(CertificateSet set, DateTimeOffset now)
     {
         var presented = set.Identities.SelectMany(static identity => identity.Intermediates.Prepend(identity.Certificate));
-        var trusted = set.Names.Values.Concat(set.Unnamed.Values).Select(static named => named.Roots).Append(set.ClientRoots)
+        var trusted = set.Names.Values.Select(static named => named.Roots).Append(set.ClientRoots)
             .SelectMany(static roots => roots ?? []);
 
         // A renewed authority is trusted beside the old one for a while, often under the same subject.

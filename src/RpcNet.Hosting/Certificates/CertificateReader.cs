@@ -28,38 +28,33 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var before = problems.Count;
         var options = sources.Process;
         var own = await IdentityAsync(options, Key, problems, cancellationToken).ConfigureAwait(false);
-        var names = await ReadAllAsync(options.Names, $"{Key}:Names:", problems, cancellationToken).ConfigureAwait(false);
-        var unnamed = await ReadAllAsync(sources.Unnamed, prefix: "", problems, cancellationToken).ConfigureAwait(false);
+        var names = await ReadNamesAsync(options.Names, problems, cancellationToken).ConfigureAwait(false);
         var roots = SharesClosedFolder(options) ? null : Roots(options.TrustedCaPath, Key, problems);
         var clusterRoots = Roots(options.Cluster.TrustedCaPath, $"{Key}:Cluster", problems) ?? roots;
         var caller = options.Client is { Length: > 0 } client ? names.GetValueOrDefault(client)?.Identity : AsClient(own);
-        var asMember = unnamed.GetValueOrDefault(CertificateSources.MemberKey)?.Identity ?? caller;
-        var further = names.Values.Concat(unnamed.Values).ToList();
-        var identities = further.Select(static n => n.Identity).Append(own).OfType<TlsIdentity>();
-        var trusted = further.Select(static n => n.Roots).Append(roots).Append(clusterRoots).SelectMany(static r => r ?? []).ToList();
+        var identities = names.Values.Select(static n => n.Identity).Append(own).OfType<TlsIdentity>();
+        var trusted = names.Values.Select(static n => n.Roots).Append(roots).Append(clusterRoots).SelectMany(static r => r ?? []).ToList();
         var authorities = trusted.Concat(identities.SelectMany(static i => i.Intermediates)).ToList();
         var forMembers = names.GetValueOrDefault(options.Cluster.TargetHost ?? "")?.Identity ?? own;
         var (revoked, revocationProblem) = ReadRevocations(options.RevocationListPath, authorities, last?.Revoked, problems);
         var set = new CertificateSet(sources, accepted, time)
         {
             Names = names,
-            Unnamed = unnamed,
             Own = own,
-            Client = unnamed.GetValueOrDefault(CertificateSources.CallerKey)?.Identity ?? caller,
-            Member = asMember,
+            Client = caller,
             Roots = roots,
             ClusterRoots = clusterRoots,
             Authorities = trusted.Select(static a => a.Thumbprint).ToHashSet(),
             Members = new MemberRules(
                 sources.Cluster.ClusterName ?? ClusterOptions.DefaultClusterName,
                 options.Cluster,
-                [.. new[] { forMembers, asMember }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()],
+                [.. new[] { forMembers, caller }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()],
                 Dns.GetHostName()),
             Issuers = authorities,
             Revoked = revoked,
             RevocationProblem = revocationProblem,
         };
-        if (problems.Count == before && member && !options.Cluster.AllowAnonymous && set.Member is null && own is { } lacking)
+        if (problems.Count == before && member && !options.Cluster.AllowAnonymous && set.Client is null && own is { } lacking)
         {
             problems.Add(
                 $"{Key}:Path = '{options.Path}': the certificate '{lacking.Certificate.Subject}' lacks the client authentication usage, which members "
@@ -87,7 +82,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
     {
         var options = sources.Process;
         var name = options.Cluster.TargetHost is { Length: > 0 } common ? common : null;
-        foreach (var (identity, target) in new[] { (set.ForServer(name), name ?? "127.0.0.1"), (set.Member, null) })
+        foreach (var (identity, target) in new[] { (set.ForServer(name), name ?? "127.0.0.1"), (set.Client, null) })
         {
             if (identity is null)
             {
@@ -198,13 +193,13 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         }
     }
 
-    private async Task<Dictionary<string, NamedCertificate>> ReadAllAsync(
-        IEnumerable<KeyValuePair<string, RpcNetIdentityOptions>> sections, string prefix, List<string> problems, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, NamedCertificate>> ReadNamesAsync(
+        IDictionary<string, RpcNetIdentityOptions> sections, List<string> problems, CancellationToken cancellationToken)
     {
         var all = new Dictionary<string, NamedCertificate>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, options) in sections)
         {
-            var key = prefix + name;
+            var key = $"{Key}:Names:{name}";
             all[name] = new NamedCertificate(
                 await IdentityAsync(options, key, problems, cancellationToken).ConfigureAwait(false), Roots(options.TrustedCaPath, key, problems));
         }

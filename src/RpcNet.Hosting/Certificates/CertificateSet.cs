@@ -14,14 +14,8 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     /// <summary>The process's own certificate; null when a process that only calls has none.</summary>
     public TlsIdentity? Own { get; init; }
 
-    /// <summary>What this process presents to servers; null for nothing.</summary>
+    /// <summary>What this process presents to servers and members; null for nothing.</summary>
     public TlsIdentity? Client { get; init; }
-
-    /// <summary>What this process presents when it connects to members; null for nothing.</summary>
-    public TlsIdentity? Member { get; init; }
-
-    /// <summary>Those of <see cref="CertificateSources.Unnamed"/>.</summary>
-    public required IReadOnlyDictionary<string, NamedCertificate> Unnamed { get; init; }
 
     /// <summary>Those of RpcNet:Certificates:Names.</summary>
     public required IReadOnlyDictionary<string, NamedCertificate> Names { get; init; }
@@ -56,7 +50,7 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
         ({ } roots, { } cluster) => [.. roots, .. cluster],
     };
 
-    public IEnumerable<TlsIdentity> Identities => Names.Values.Concat(Unnamed.Values).Select(static n => n.Identity).Append(Own).OfType<TlsIdentity>().Distinct();
+    public IEnumerable<TlsIdentity> Identities => Names.Values.Select(static n => n.Identity).Append(Own).OfType<TlsIdentity>().Distinct();
 
     /// <summary>Returns a copy with other revocation lists.</summary>
     public CertificateSet With(RevocationLists? revoked)
@@ -70,14 +64,13 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     /// <param name="serverName">The name in the client's SNI; null when it sent none.</param>
     /// <param name="server">The server's name; null for the process's own.</param>
     public TlsIdentity? ForServer(string? serverName, string? server = null) =>
-        (serverName is null ? null : ForName(serverName, server)?.Identity) ?? OfServer(server)?.Identity ?? Own;
+        (serverName is null ? null : Names.GetValueOrDefault(serverName)?.Identity) ?? OfServer(server)?.Identity ?? Own;
 
     /// <summary>The certificate that a server is configured with; null when it uses the process's own.</summary>
-    public NamedCertificate? OfServer(string? server) =>
-        server is null ? null : Find(sources.Servers, server) ?? Unnamed.GetValueOrDefault(CertificateSources.KeyOfServer(server));
+    public NamedCertificate? OfServer(string? server) => server is null ? null : Find(sources.Servers, server);
 
     /// <summary>The certificate that a client is configured with; null when it uses the process's.</summary>
-    public NamedCertificate? OfClient(string client) => Find(sources.Clients, client) ?? Unnamed.GetValueOrDefault(CertificateSources.KeyOfClient(client));
+    public NamedCertificate? OfClient(string client) => Find(sources.Clients, client);
 
     /// <summary>Validates a server or a client. Without authorities, those of the operating system count.</summary>
     /// <returns>Null to accept it, or why not.</returns>
@@ -130,12 +123,6 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
             return null;
         }
     }
-
-    /// <summary>A server that describes its own certificates has its own names too.</summary>
-    private NamedCertificate? ForName(string serverName, string? server) => server is null
-        ? Names.GetValueOrDefault(serverName)
-        : Unnamed.GetValueOrDefault(CertificateSources.KeyOfServer(server, serverName))
-            ?? (Unnamed.ContainsKey(CertificateSources.KeyOfServer(server)) ? null : Names.GetValueOrDefault(serverName));
 
     private NamedCertificate? Find(IReadOnlyDictionary<string, string> references, string name) =>
         references.TryGetValue(name, out var certificate) ? Names.GetValueOrDefault(certificate) : null;

@@ -10,14 +10,7 @@ namespace RpcNet.Hosting.Certificates;
 internal sealed record CertificateSources(
     RpcNetCertificateOptions Process, IReadOnlyDictionary<string, string> Servers, IReadOnlyDictionary<string, string> Clients, ClusterOptions Cluster)
 {
-    public const string CallerKey = $"{RpcNetOptions.SectionName}:Certificates:Client";
-
-    public const string MemberKey = $"{RpcNetOptions.SectionName}:Certificates:Cluster";
-
-    /// <summary>The certificates that are described where they are used, by their configuration keys.</summary>
-    public required IReadOnlyDictionary<string, RpcNetIdentityOptions> Unnamed { get; init; }
-
-    public IEnumerable<RpcNetIdentityOptions> Identities => Process.Names.Values.Concat(Unnamed.Values).Prepend(Process);
+    public IEnumerable<RpcNetIdentityOptions> Identities => Process.Names.Values.Prepend(Process);
 
     /// <summary>All files, as they are written in the configuration.</summary>
     public IEnumerable<string> Paths => Identities.SelectMany(static i => new[] { i.Path, i.KeyPath, i.TrustedCaPath })
@@ -31,26 +24,7 @@ internal sealed record CertificateSources(
         options.Certificates,
         References(options.Servers.Select(static s => (s.Key, s.Value.Certificate))),
         References(clients.Select(static c => (c.Key, c.Value.Certificate))),
-        options.Cluster)
-    {
-        Unnamed = ListUnnamed(options, clients).Where(static u => u.Options.IsSet)
-            .ToDictionary(static u => u.Key, static u => u.Options, StringComparer.OrdinalIgnoreCase),
-    };
-
-    public static string KeyOfClient(string client) => $"{RpcNetOptions.SectionName}:Clients:{client}:Certificate";
-
-    public static string KeyOfServer(string server) => $"{RpcNetOptions.SectionName}:Servers:{server}:Certificates";
-
-    public static string KeyOfServer(string server, string serverName) => $"{KeyOfServer(server)}:Names:{serverName}";
-
-    private static IEnumerable<(string Key, RpcNetIdentityOptions Options)> ListUnnamed(RpcNetOptions options, IReadOnlyDictionary<string, RpcClientOptions> clients) =>
-    [
-        (CallerKey, options.Certificates.ClientIdentity),
-        (MemberKey, options.Certificates.Cluster.Identity),
-        .. clients.Select(static c => (KeyOfClient(c.Key), c.Value.OwnCertificate)),
-        .. options.Servers.Select(static s => (KeyOfServer(s.Key), (RpcNetIdentityOptions)s.Value.OwnCertificates)),
-        .. options.Servers.SelectMany(static s => s.Value.OwnCertificates.Names.Select(n => (KeyOfServer(s.Key, n.Key), n.Value))),
-    ];
+        options.Cluster);
 
     private static Dictionary<string, string> References(IEnumerable<(string Name, string? Certificate)> all) =>
         all.Where(static r => r.Certificate is { Length: > 0 }).ToDictionary(static r => r.Name, static r => r.Certificate!, StringComparer.OrdinalIgnoreCase);

@@ -27,8 +27,7 @@ internal static class CertificateStores
     public static X509Certificate2 Find(RpcNetIdentityOptions options, IReadOnlyList<string> stores, string key, DateTimeOffset now)
     {
         var setting = SettingOf(options, key);
-        stores = options.StoreName is { Length: > 0 } only ? [only] : stores;
-        StoreLocation[] locations = options.StoreLocation is { } chosen ? [chosen] : [StoreLocation.CurrentUser, StoreLocation.LocalMachine];
+        StoreLocation[] locations = [StoreLocation.CurrentUser, StoreLocation.LocalMachine];
         var fitting = stores.SelectMany(name => locations.SelectMany(location => Read(location, name)))
             .Where(c => Fits(c, options))
             .ToList();
@@ -38,7 +37,7 @@ internal static class CertificateStores
             .FirstOrDefault();
         if (best is null)
         {
-            var places = $"the stores of {options.StoreLocation?.ToString() ?? "the current user and the machine"} ({string.Join(", ", stores)})";
+            var places = $"the stores of the current user and the machine ({string.Join(", ", stores)})";
             throw new RpcNetStartupException(fitting.Count == 0
                 ? $"{setting}: {places} have no such certificate; import it, or correct the setting."
                 : $"{setting}: the certificate in {places} has no private key, or this user can't read it; import it with its key.");

@@ -70,7 +70,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
     public TlsIdentity? ClientIdentity => Current.Client;
 
-    public TlsIdentity? ClusterIdentity => Current.Member;
+    public TlsIdentity? ClusterIdentity => Current.Client;
 
     public bool AllowAnonymousCluster => _configured.Cluster.AllowAnonymous;
 
@@ -246,7 +246,6 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
             TrustedCaPath = made.AuthorityPath,
             Names = options.Names,
             Client = options.Client,
-            ClientIdentity = options.ClientIdentity,
             Cluster = options.Cluster,
             DevelopmentDirectory = options.DevelopmentDirectory,
             RevocationListPath = options.RevocationListPath,

@@ -9,9 +9,9 @@ internal sealed class CallerFilters(IRpcFilter[] filters, ScopedDependencies dep
     private readonly bool[] _readsRequest =
         Array.ConvertAll(filters, f => dependencies.ReadsRequest((f as ScopedFilter)?.Type ?? f.GetType()));
 
-    /// <summary>Returns the filters for a channel. A retry filter stands apart too, because the channel looks for its settings.</summary>
+    /// <summary>Returns the filters for a channel.</summary>
     public static IRpcFilter[] Arrange(IRpcFilter[] filters, ScopedDependencies dependencies) =>
-        filters.Length == 0 ? [] : [.. filters.Where(static f => f is IRetryFilter), new CallerFilters(filters, dependencies)];
+        filters.Length == 0 ? [] : [new CallerFilters(filters, dependencies)];
 
     public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
     {

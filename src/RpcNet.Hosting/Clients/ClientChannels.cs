@@ -52,8 +52,6 @@ internal sealed class ClientChannels(
     private readonly ScopeOwner? _rootOwner = services.GetService<IServiceProvider>() == services ? null : services.GetService<ScopeOwner>();
     private bool _disposed;
 
-    private bool SeparatesMembers => settings.Options.Certificates.SeparatesMembers;
-
     /// <summary>Returns the client of a contract. Consumers share one object, unless its calls need their scope.</summary>
     public object GetClient(ClientFactory factory, IServiceProvider scope) =>
         settings.Clients[factory.Name].NeedsScope && FindScope(factory.Name, scope) is var (owner, findFlow)
@@ -118,7 +116,7 @@ internal sealed class ClientChannels(
     }
 
     /// <summary>Returns the options for connections to the members of this process's cluster.</summary>
-    public RpcChannelOptions MemberOptions() => Options(null!, new RpcClientOptions(), name: null, isMember: true, callsAsMember: SeparatesMembers);
+    public RpcChannelOptions MemberOptions() => Options(null!, new RpcClientOptions(), name: null, isMember: true);
 
     /// <summary>Creates a channel to members that another process has reported. Their certificates are checked like those of a director's workers.</summary>
     public RpcChannel CreateForMembers(RpcTarget members, Action<RpcClientOptions> configure)
@@ -180,9 +178,9 @@ internal sealed class ClientChannels(
             "" when _test is not null && WebSocketEndPoint.Read(text.Value).Value is { } url =>
                 _test.Replace(url),
             "" => RpcTarget.Parse(text.Value),
-            TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
+            TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections),
             TargetText.Director => DirectorTarget.Create(
-                text.Directors, text.Tags, client.Parts.IsAmongWorkers, transport,
+                text.Directors, text.Tags, transport,
                 director => Options(director, ForDirectors(client), name, isMember: false), loggers, time, CredentialsOf(client)),
             _ when TargetRules.IsOfAgents(text, Schemes()) => agents.Create(text.Tags),
             _ => services.GetServices<IRpcTargetProvider>()
@@ -284,7 +282,6 @@ internal sealed class ClientChannels(
 
     private sealed record ChannelKey(
         string Target,
-        bool IsAmongWorkers,
         string? TargetHost,
         int Connections,
         TimeSpan ConnectTimeout,
@@ -292,11 +289,10 @@ internal sealed class ClientChannels(
         int? MaxResponseBytes,
         IRpcSerializer Serializer,
         RpcBalancingOptions? Balancing,
-        (int Attempts, double Budget, TimeSpan? Delay, double? Percentile, object? Statuses) Retries)
+        (int Attempts, double Budget, TimeSpan? Delay, double? Percentile) Retries)
     {
         public static ChannelKey Of(string target, RpcClientOptions o) => new(
             target,
-            o.Parts.IsAmongWorkers,
             o.TargetHost,
             o.Connections,
             o.ConnectTimeout,
@@ -304,6 +300,6 @@ internal sealed class ClientChannels(
             o.MaxResponseBytes,
             o.GetSerializer(),
             o.Balancing,
-            (o.Retries.MaxAttempts, o.Retries.Budget, o.Retries.HedgingDelay, o.Retries.HedgingPercentile, o.Retries.RepeatedStatuses));
+            (o.Retries.MaxAttempts, o.Retries.Budget, o.Retries.HedgingDelay, o.Retries.HedgingPercentile));
     }
 }

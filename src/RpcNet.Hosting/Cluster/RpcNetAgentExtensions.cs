@@ -107,7 +107,7 @@ public static class RpcNetAgentExtensions
             SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
         {
             PauseTimeout = options.Transport.GetPauseTimeout(p.GetService<IHostEnvironment>()),
-            StreamLimit = Math.Min(options.Server.MaxCallsPerConnection, ushort.MaxValue),
+            StreamLimit = options.Server.ToLimits().CallsPerConnection,
             Memory = p.GetRequiredService<RpcNetSettings>().Memory,
             RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name),
             RefuseTags = agent => accepted.Current.RefuseTags(agent),

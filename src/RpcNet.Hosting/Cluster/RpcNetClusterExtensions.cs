@@ -60,9 +60,7 @@ public static class RpcNetClusterExtensions
             p.GetRequiredService<ClientChannels>().MemberOptions(),
             Balancing(p),
             p.GetRequiredService<ILoggerFactory>(),
-            p.GetClock(),
-            seed: null,
-            p.GetRequiredService<RpcNetSettings>().Options.Cluster.WorkerFilter)
+            p.GetClock())
         {
             Host = p.GetRequiredService<LocalHost>(),
             Endpoints = { ShortageAdvice = InspectedHost.IsCurrent ? $"{HostingLog.InspectedAdvice}." : null },

@@ -19,18 +19,13 @@ internal sealed class ConfigurationInspector
     private readonly Dictionary<string, string?> _entries = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string> _entryKeys = new(StringComparer.OrdinalIgnoreCase);
 
-    private ConfigurationInspector(IConfiguration section, OptionsModel? model, string path, FormerSection? former, SettingOrigins? origins)
+    private ConfigurationInspector(IConfiguration section, OptionsModel? model, SettingOrigins? origins)
     {
         _origins = origins;
-        Former = former;
-        _complaints.AddRange(former?.Complaints ?? []);
-        _warnings.AddRange(former?.Warnings ?? []);
-        Visit(former?.Rest ?? section, model ?? OptionsModel.Root, path, relative: string.Empty);
+        var path = (section as IConfigurationSection)?.Path ?? string.Empty;
+        Visit(section, model ?? OptionsModel.Root, path, relative: string.Empty);
         Sound = new ConfigurationBuilder().AddInMemoryCollection(_sound).AddInMemoryCollection(_entries).Build();
     }
-
-    /// <summary>The keys that only version 0.1 had; null if all keys are today's.</summary>
-    public FormerSection? Former { get; }
 
     /// <summary>What is wrong, each naming key, value and what is accepted.</summary>
     public IReadOnlyList<string> Complaints => _complaints;
@@ -46,16 +41,9 @@ internal sealed class ConfigurationInspector
 
     /// <param name="section">The section; its path begins every complaint.</param>
     /// <param name="model">What the section holds; null takes all of RpcNet.</param>
-    /// <param name="place">Where the section would be below RpcNet, such as "Servers:admin:"; empty for RpcNet itself.</param>
     /// <param name="origins">Where the values come from; null if that isn't known.</param>
-    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, string place = "", SettingOrigins? origins = null)
-    {
-        var path = (section as IConfigurationSection)?.Path ?? string.Empty;
-        var inspector = new ConfigurationInspector(section, model, path, former: null, origins);
-
-        // Every former key causes a complaint, so other applications needn't spend their start on the table of those keys.
-        return inspector._complaints.Count == 0 ? inspector : new ConfigurationInspector(section, model, path, new FormerSection(section, path, place), origins);
-    }
+    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, SettingOrigins? origins = null) =>
+        new(section, model, origins);
 
     private static string Join(string parent, string child) => parent.Length == 0 ? child : $"{parent}:{child}";
 

@@ -3,7 +3,6 @@ using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
 using RpcNet.Client;
-using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Serialization;
 using RpcNet.Transports;
@@ -100,13 +99,7 @@ public sealed class RpcClientOptions
     /// <summary>Whether a call depends on the scope that the client is injected in.</summary>
     internal bool NeedsScope => Filters.Count > 0 || ForwardsContext;
 
-    /// <summary>What makes up the target if <see cref="Target"/> isn't set.</summary>
-    internal TargetParts Parts { get; private set; } = new();
-
-    /// <summary>The certificate and authorities of this client, instead of <see cref="Certificate"/>.</summary>
-    internal RpcNetIdentityOptions OwnCertificate { get; private set; } = new();
-
-    internal bool HasCertificate => Certificate is { Length: > 0 } || OwnCertificate.IsSet;
+    internal bool HasCertificate => Certificate is { Length: > 0 };
 
     /// <summary>
     /// Whether the client needs its own connections, because they differ from those of the cluster's registry.
@@ -239,7 +232,7 @@ public sealed class RpcClientOptions
         KeepsClaims |= other.KeepsClaims;
         Credentials.AddRange(other.Credentials);
         Upgrade.AddRange(other.Upgrade);
-        (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
+        _serializer = other._serializer;
     }
 
     // This is a method because the configuration binder treats every property as a setting.

@@ -54,12 +54,6 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
 
     /// <summary>The folder for certificates, if this user can't open it and the process can do without.</summary>
     internal string? ClosedFolder { get; set; }
-
-    /// <summary>What this process presents when it calls servers, but not to members: Client as a section.</summary>
-    internal RpcNetIdentityOptions ClientIdentity { get; set; } = new();
-
-    /// <summary>Whether this process may present another certificate to members than to the servers that it calls.</summary>
-    internal bool SeparatesMembers => ClientIdentity.HasIdentity || Cluster.Identity.HasIdentity;
 }
 
 /// <summary>Who may be a member of the cluster. Configuration section <c>RpcNet:Certificates:Cluster</c>.</summary>
@@ -88,7 +82,4 @@ public sealed class RpcNetClusterCertificateOptions
     /// </summary>
     /// <value>Default false.</value>
     public bool AllowAnonymous { get; set; }
-
-    /// <summary>What this process presents when it connects to members, if that isn't its own certificate.</summary>
-    internal RpcNetIdentityOptions Identity { get; } = new();
 }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting;
@@ -45,18 +44,10 @@ public class RpcNetIdentityOptions
     /// </value>
     public string? TrustedCaPath { get; set; }
 
-    /// <summary>The only store that is searched; null for the usual ones.</summary>
-    internal string? StoreName { get; set; }
-
-    /// <summary>Whose stores are searched; null for the user's and the machine's.</summary>
-    internal StoreLocation? StoreLocation { get; set; }
-
     internal bool IsInStore => Subject is { Length: > 0 } || Thumbprint is { Length: > 0 };
 
     /// <summary>Whether there is a certificate, and not only authorities.</summary>
     internal bool HasIdentity => Path is { Length: > 0 } || IsInStore || _callback is not null;
-
-    internal bool IsSet => HasIdentity || KeyPath is { Length: > 0 } || TrustedCaPath is { Length: > 0 };
 
     /// <summary>Takes the certificate from code, such as from a secret store.</summary>
     /// <remarks>

@@ -65,11 +65,4 @@ public sealed class RpcNetOptions
     /// </summary>
     public IDictionary<string, RpcClientOptions> Clients { get; set; } =
         new Dictionary<string, RpcClientOptions>(StringComparer.OrdinalIgnoreCase);
-
-    /// <summary>The director of clients that have no other target.</summary>
-    internal string? DefaultDirector { get; set; }
-
-    /// <summary>Returns how a server serves its calls.</summary>
-    /// <param name="name">The server's name; null for the process's own.</param>
-    internal RpcNetServerOptions GetServer(string? name) => (name is null ? null : Servers[name].OwnServer) ?? Server;
 }

@@ -19,7 +19,7 @@ internal sealed class RpcNetOptionsRules
         var rules = new RpcNetOptionsRules(section);
         rules.CheckValues(o, section);
         rules.CheckValues(o.Transport, $"{section}:Transport");
-        rules.CheckServer(o.Server, "Server");
+        rules.CheckValues(o.Server, $"{section}:Server");
         rules.CheckListenAddress(o.Listen.Address, "Listen:Address", WhyItListens(registration));
         rules.CheckCertificates(o.Certificates);
         rules.CheckCanary(o.Canary);
@@ -33,11 +33,6 @@ internal sealed class RpcNetOptionsRules
         if (registration.HasCluster)
         {
             rules._complaints.AddRange(o.Cluster.Validate($"{section}:Cluster"));
-            if (!TagExpression.TryParse(o.Cluster.WorkerFilter ?? "", out _, out var malformed))
-            {
-                rules.Complain("Cluster:Workers:Filter", o.Cluster.WorkerFilter, malformed);
-            }
-
             rules._complaints.AddRange(o.Cluster.Balancing.Validate($"{section}:Cluster:Balancing"));
         }
 
@@ -48,24 +43,10 @@ internal sealed class RpcNetOptionsRules
     {
         var rules = new RpcNetOptionsRules(section);
         var key = $"Clients:{name}";
-        if (FormerTargets.FindContradiction(o.Parts) is { } contradiction)
-        {
-            rules._complaints.Add($"{section}:{key}: {contradiction}");
-        }
-        else if (string.IsNullOrEmpty(o.Target) && registration.NamesInPlaceOfTargets.Contains(name))
-        {
-            var asAddress = TargetRules.WithFix($"If it's meant as an address, it {AddressText.Rule}", name);
-            rules._complaints.Add(
-                $"{section}:{key}:Target is missing: AddRpcClient took '{name}' as the client's name, because it has no colon. {asAddress}.");
-        }
-        else if (string.IsNullOrEmpty(o.Target))
+        if (string.IsNullOrEmpty(o.Target))
         {
             rules._complaints.Add(
                 $"{section}:{key}:Target is missing: set it in the configuration, or as AddRpcClient<T>(\"…\"). It {TargetRules.Forms}.");
-        }
-        else if (o.Parts.SharedDirector is { } director && TargetRules.CheckDirectors(director.Split('?')[0], AddressText.Rule) is { } wrong)
-        {
-            rules.Complain("Director", director, wrong);
         }
         else if (!TargetRules.TryParse(o.Target, schemes, out var target, out var complaint))
         {
@@ -87,7 +68,6 @@ internal sealed class RpcNetOptionsRules
         rules._complaints.AddRange(o.Retries.Validate($"{section}:{key}:Retries"));
         rules.CheckValues(o, $"{section}:{key}");
         rules.CheckTargetHost(o.TargetHost, $"{key}:TargetHost");
-        rules.CheckOwnIdentity(o.OwnCertificate, $"{key}:Certificate", o.Certificate, $"{key}:Certificate");
         return MisplacedSecrets.Check(o, OptionsModel.Root.Find(nameof(RpcNetOptions.Clients))!.Element!, $"{section}:{key}", rules._complaints);
     }
 
@@ -147,12 +127,6 @@ internal sealed class RpcNetOptionsRules
         {
             CheckListenAddress(server.Address, $"Servers:{name}:Address", $"AddRpcNet(\"{name}\") adds a server");
             CheckCertificateName(server.Certificate, $"Servers:{name}:Certificate", o.Certificates);
-            CheckServer(server.OwnServer ?? new RpcNetServerOptions(), $"Servers:{name}:Server");
-            CheckOwnIdentity(server.OwnCertificates, $"Servers:{name}:Certificates", server.Certificate, $"Servers:{name}:Certificate");
-            foreach (var (host, identity) in server.OwnCertificates.Names)
-            {
-                CheckOwnIdentity(identity, $"Servers:{name}:Certificates:Names:{host}", server.Certificate, $"Servers:{name}:Certificate");
-            }
         }
 
         var addresses = servers.Select(static s => (Key: $"Servers:{s.Key}:Address", s.Value.Address))
@@ -161,15 +135,6 @@ internal sealed class RpcNetOptionsRules
         foreach (var same in addresses.GroupBy(static a => a.Address, StringComparer.OrdinalIgnoreCase).Where(static g => g.Count() > 1))
         {
             Complain(same.Last().Key, same.Key, $"is the same as {_section}:{same.First().Key}; every server needs its own port");
-        }
-    }
-
-    private void CheckServer(RpcNetServerOptions o, string key)
-    {
-        CheckValues(o, $"{_section}:{key}");
-        if (o.MaxCallsPerConnection is < 1 or > 65_536)
-        {
-            Complain($"{key}:Limits:CallsPerConnection", o.MaxCallsPerConnection, "must be from 1 to 65536");
         }
     }
 
@@ -234,8 +199,6 @@ internal sealed class RpcNetOptionsRules
     private void CheckCertificates(RpcNetCertificateOptions o)
     {
         CheckIdentity(o, "Certificates");
-        CheckIdentity(o.Cluster.Identity, "Certificates:Cluster");
-        CheckOwnIdentity(o.ClientIdentity, "Certificates:Client", o.Client, "Certificates:Client");
         CheckCertificateName(o.Client, "Certificates:Client", o);
         CheckTargetHost(o.Cluster.TargetHost, "Certificates:Cluster:TargetHost");
         if (o.Client is { Length: > 0 } && o.Names.TryGetValue(o.Client, out var client) && !client.HasIdentity)
@@ -277,16 +240,6 @@ internal sealed class RpcNetOptionsRules
         if (o.GetCallback() is not null && (o.Path is { Length: > 0 } || o.IsInStore))
         {
             _complaints.Add($"{_section}:{key}: code provides this certificate (UseCallback), so Path, Subject and Thumbprint can't be set.");
-        }
-    }
-
-    /// <summary>Checks a certificate that is described where it's used. That place can't refer to a named one too.</summary>
-    private void CheckOwnIdentity(RpcNetIdentityOptions o, string key, string? name, string keyOfName)
-    {
-        CheckIdentity(o, key);
-        if (o.IsSet && name is { Length: > 0 })
-        {
-            Complain(keyOfName, name, $"contradicts the keys below {_section}:{key}; set one of them");
         }
     }
 

@@ -10,7 +10,6 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     IConfigureOptions<RpcNetOptions>,
     IValidateOptions<RpcNetOptions>,
     IConfigureNamedOptions<RpcClientOptions>,
-    IPostConfigureOptions<RpcClientOptions>,
     IValidateOptions<RpcClientOptions>
 {
     private readonly IConfiguration? _section = registration.ResolveSection(services);
@@ -21,15 +20,10 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     /// <summary>Where the values come from.</summary>
     public SettingOrigins Origins { get; } = new(registration.Section as IConfigurationRoot ?? services.GetService<IConfiguration>());
 
-    /// <summary>Logs the keys that have no effect, and the values that may not mean what was intended.</summary>
+    /// <summary>Logs the keys that are empty, and the values that may not mean what was intended.</summary>
     public void LogWarnings(ILogger logger, RpcNetOptions options)
     {
         var all = InspectAll().ToList();
-        if (all.SelectMany(static inspected => inspected.Former?.Ignored ?? []).ToList() is [_, ..] ignored)
-        {
-            HostingLog.SettingsIgnored(logger, string.Join(", ", ignored));
-        }
-
         if (all.SelectMany(static inspected => inspected.Unset).ToList() is [_, ..] unset)
         {
             HostingLog.SettingsUnset(logger, string.Join(", ", unset));
@@ -53,9 +47,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     {
         if (_section is not null)
         {
-            var inspected = ConfigurationInspector.Inspect(_section, origins: Origins);
-            inspected.Sound.Bind(options);
-            inspected.Former?.Apply(options);
+            ConfigurationInspector.Inspect(_section, origins: Origins).Sound.Bind(options);
             options.Cluster.ConfiguredTags = [.. options.Cluster.Tags.Keys];
         }
 
@@ -68,9 +60,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
 
             if (server.Section is not null)
             {
-                var inspected = InspectServer(server);
-                inspected.Sound.Bind(named);
-                inspected.Former?.Apply(options);
+                InspectServer(server).Sound.Bind(named);
             }
 
             server.Configure.ForEach(configure => configure(named));
@@ -86,20 +76,6 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     }
 
     public void Configure(RpcClientOptions options) => Configure(Options.DefaultName, options);
-
-    public void PostConfigure(string? name, RpcClientOptions options)
-    {
-        options.Parts.Whole = options.Target;
-        if (string.IsNullOrEmpty(options.Target))
-        {
-            options.Target = FormerTargets.Compose(options.Parts, CreateProcessOptions(), registration.HasCluster);
-        }
-
-        if (string.IsNullOrEmpty(options.Parts.Address))
-        {
-            options.DefaultTimeout = options.Parts.Timeout ?? options.DefaultTimeout;
-        }
-    }
 
     public ValidateOptionsResult Validate(string? name, RpcNetOptions options) => Result(MisplacedSecrets.Check(
         options,
@@ -137,8 +113,8 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
         return _section is null ? servers : servers.Prepend(ConfigurationInspector.Inspect(_section, origins: Origins));
     }
 
-    private static ConfigurationInspector InspectServer(ServerRegistration server) => ConfigurationInspector.Inspect(
-        server.Section!, OptionsModel.Root.Find(nameof(RpcNetOptions.Servers))!.Element!, $"{nameof(RpcNetOptions.Servers)}:{server.Name}:");
+    private static ConfigurationInspector InspectServer(ServerRegistration server) =>
+        ConfigurationInspector.Inspect(server.Section!, OptionsModel.Root.Find(nameof(RpcNetOptions.Servers))!.Element!);
 
     private static ValidateOptionsResult Result(IReadOnlyCollection<string> complaints) =>
         complaints.Count == 0 || InspectedHost.IsCurrent ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(complaints);

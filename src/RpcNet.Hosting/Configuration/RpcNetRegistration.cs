@@ -38,9 +38,6 @@ internal sealed class RpcNetRegistration
 
     public List<ClientRegistration> Clients { get; } = [];
 
-    /// <summary>The texts that AddRpcClient took as names because they have no colon.</summary>
-    public HashSet<string> NamesInPlaceOfTargets { get; } = new(StringComparer.OrdinalIgnoreCase);
-
     /// <summary>When the application added RpcNet, by the clock that dates files. It reads its configuration at about that time.</summary>
     public DateTimeOffset CreatedAt { get; } = TimeProvider.System.GetUtcNow();
 

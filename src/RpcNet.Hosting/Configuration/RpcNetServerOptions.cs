@@ -105,13 +105,10 @@ public sealed class RpcNetServerOptions
     /// <value>Default false.</value>
     public bool FollowHealthChecks { get; set; }
 
-    /// <summary>The most calls in flight on one connection.</summary>
-    internal int MaxCallsPerConnection { get; set; } = new RpcLimits().CallsPerConnection;
-
     /// <summary>What is enforced on every connection, whichever side opened it.</summary>
     internal RpcLimits ToLimits()
     {
-        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes, CallsPerConnection = MaxCallsPerConnection };
+        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes };
         return limits with { InlinePayloadBytes = Math.Min(limits.InlinePayloadBytes, MaxMessageBytes) };
     }
 }

@@ -113,12 +113,6 @@ public sealed class RpcNetTransportOptions
     /// <value>Default false.</value>
     public bool RequireAddressValidation { get; set; }
 
-    /// <summary>When clients must prove their address. Only the ngtcp2 engine has it.</summary>
-    internal Ngtcp2RetryPolicy Retry { get; set; }
-
-    /// <summary>Whether clients may resume a session without their certificate. Only the ngtcp2 engine has it.</summary>
-    internal bool SessionTickets { get; set; } = true;
-
     internal TimeSpan KeepAliveInterval => IdleTimeout * 0.4 < LongestKeepAliveInterval ? IdleTimeout * 0.4 : LongestKeepAliveInterval;
 
     internal int ConnectionReceiveWindow => (int)Math.Min(16L * StreamReceiveWindow, int.MaxValue);
@@ -141,16 +135,6 @@ public sealed class RpcNetTransportOptions
         if (CongestionControl != Ngtcp2CongestionControl.Auto && !hasCongestionControl)
         {
             yield return $"{nameof(CongestionControl)} = '{CongestionControl}'";
-        }
-
-        if (Retry != default)
-        {
-            yield return $"Ngtcp2:{nameof(Retry)} = '{Retry}'";
-        }
-
-        if (!SessionTickets)
-        {
-            yield return $"Ngtcp2:{nameof(SessionTickets)} = 'false'";
         }
     }
 }

@@ -37,7 +37,7 @@ internal static class TargetRules
         else if (target.Scheme is TargetText.Cluster or TargetText.Director)
         {
             complaint = !TagExpression.TryParse(target.Tags, out _, out var malformed) ? malformed
-                : target.Scheme == TargetText.Director ? CheckDirectors(target.Directors, "must name a director as \"director:host:port?tags\"")
+                : target.Scheme == TargetText.Director ? CheckDirectors(target.Directors)
                 : target.HasAddressAsTags ? "takes tags, such as \"cluster:role=worker\". For a director's address, write \"director:host:port\""
                 : null;
         }
@@ -62,8 +62,11 @@ internal static class TargetRules
         target.Scheme == TargetText.Agents && !schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase);
 
     /// <returns>The rule and how to meet it; null if the text is a list of addresses.</returns>
-    public static string? CheckDirectors(string directors, string rule) =>
-        ListText.Split(directors).DefaultIfEmpty("").FirstOrDefault(static a => !HostPort.TryParse(a, out _)) is { } wrong ? WithFix(rule, wrong) : null;
+    private static string? CheckDirectors(string directors)
+    {
+        var wrong = ListText.Split(directors).DefaultIfEmpty("").FirstOrDefault(static a => !HostPort.TryParse(a, out _));
+        return wrong is null ? null : WithFix("must name a director as \"director:host:port?tags\"", wrong);
+    }
 
     public static string WithFix(string rule, string address) => AddressText.FindFix(address) is { Length: > 0 } fix ? $"{rule}. {fix}" : rule;
 }

@@ -110,9 +110,6 @@ internal static partial class HostingLog
     [LoggerMessage(2026, LogLevel.Error, "These settings have changed but need a restart of the process: {Keys}")]
     public static partial void RestartNeeded(ILogger logger, string keys);
 
-    [LoggerMessage(2033, LogLevel.Warning, "These settings of RpcNet 0.1 have no effect and can be removed (see docs/operate/upgrade.md): {Keys}")]
-    public static partial void SettingsIgnored(ILogger logger, string keys);
-
     [LoggerMessage(2038, LogLevel.Information, "These settings are empty or null, so they count as not set: {Keys}")]
     public static partial void SettingsUnset(ILogger logger, string keys);
 

@@ -130,7 +130,6 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         var changed = now.Keys.Union(_inForce.Keys, StringComparer.OrdinalIgnoreCase)
             .Where(key => now.ContainsKey(key) != _inForce.ContainsKey(key) || now[key] != _inForce[key])
-            .Where(static key => FormerSettings.Find(key) is not { Apply: null })
             .ToLookup(KindOf);
         if (changed.Count == 0)
         {
@@ -226,10 +225,10 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
 
     private void UpdateLimits(RpcNetSettings settings, IEnumerable<string> keys)
     {
-        targets.Limits.Apply(settings.Options.Server);
+        var server = settings.Options.Server;
+        targets.Limits.Apply(server);
         foreach (var name in registration.Servers.Keys.Cast<string?>().Prepend(null))
         {
-            var server = settings.Options.GetServer(name);
             targets.Server(name).UpdateLimits(server.ToLimits(), server.MaxConcurrentCalls);
             targets.Server(name).OnLimitsChanged();
         }

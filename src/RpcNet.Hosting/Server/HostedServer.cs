@@ -38,7 +38,7 @@ internal sealed class HostedServer(
     public Func<TlsIdentity?>? AgentIdentity { get; init; }
 
     /// <summary>How long the settings let this server wait for its calls.</summary>
-    public TimeSpan DrainTimeout => parts.Settings.Options.GetServer(parts.Name).DrainTimeout;
+    public TimeSpan DrainTimeout => parts.Settings.Options.Server.DrainTimeout;
 
     private string Address => parts.Address;
 
@@ -121,7 +121,7 @@ internal sealed class HostedServer(
     }
 
     private TransportListenerOptions Configure(TransportListenerOptions defaults) => ConnectionSettings.Listener(
-        defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport, parts.Settings.Memory);
+        defaults, parts.Settings.Options.Server.ToLimits(), parts.Settings.Options.Transport, parts.Settings.Memory);
 
     private async Task BindAsync(CancellationToken cancellationToken)
     {

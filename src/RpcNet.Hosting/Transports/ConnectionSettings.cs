@@ -52,7 +52,7 @@ internal static class ConnectionSettings
         StreamReceiveWindow = options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = options.Transport.ConnectionReceiveWindow,
         Memory = memory,
-        MaxInboundBidirectionalStreams = Math.Min(options.GetServer(null).ToLimits().CallsPerConnection, ushort.MaxValue),
+        MaxInboundBidirectionalStreams = options.Server.ToLimits().CallsPerConnection,
         MaxInboundUnidirectionalStreams = OtherStreams,
     };
 

@@ -49,8 +49,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
         IoThreads = options.FixedIoThreads,
         InlineShortCalls = options.InlineShortCalls,
         CongestionControl = options.CongestionControl,
-        Retry = options.RequireAddressValidation ? Ngtcp2RetryPolicy.Always : options.Retry,
-        SessionTickets = options.SessionTickets,
+        Retry = options.RequireAddressValidation ? Ngtcp2RetryPolicy.Always : Ngtcp2RetryPolicy.UnderLoad,
         SecretKey = keys.Resets,
         SessionTicketKey = keys.Tickets.IsEmpty ? null : () => keys.Tickets,
     };

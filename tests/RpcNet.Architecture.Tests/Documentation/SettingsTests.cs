@@ -15,8 +15,7 @@ public sealed partial class SettingsTests
         var unknown = new List<string>();
         var count = 0;
 
-        // Obsolete members name the sections of their own release.
-        foreach (var file in Files().Where(static file => Directory.GetParent(file)!.Name != "Compatibility"))
+        foreach (var file in Files())
         {
             var text = File.ReadAllText(file).Replace("&lt;", "<", StringComparison.Ordinal).Replace("&gt;", ">", StringComparison.Ordinal);
             var keys = Key().Matches(text).Concat(Variable().Matches(text)).Select(static m => m.Groups["key"].Value.Replace("__", ":", StringComparison.Ordinal));

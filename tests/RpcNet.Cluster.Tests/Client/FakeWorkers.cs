@@ -39,7 +39,10 @@ internal sealed class FakeWorkers : IAsyncDisposable
     private FakeWorkers(TimeProvider time, RpcBalancingOptions options, RpcRetryOptions client, ILoggerFactory? loggers)
     {
         Time = time;
-        _pool = new SubchannelPool((endpoint, _) => new FakeSubchannel(this, endpoint.Address), time, NullLogger.Instance);
+        _pool = new SubchannelPool((endpoint, _) => new FakeSubchannel(this, endpoint.Address), time, NullLogger.Instance)
+        {
+            Options = new() { Tls = new() { ValidateServer = static _ => null } },
+        };
         Registry = new WorkerRegistry(Membership, _pool, options, loggers, time, seed: 1);
         ClientOptions = client;
     }

@@ -126,7 +126,10 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
                 return subchannel;
             },
             _time,
-            NullLogger.Instance);
+            NullLogger.Instance)
+        {
+            Options = new() { Tls = new() { ValidateServer = static _ => null } },
+        };
         _registry = new WorkerRegistry(_membership, _pool, balancing: null, loggerFactory: null, _time, seed: 1);
         await _registry.StartAsync(Token);
     }

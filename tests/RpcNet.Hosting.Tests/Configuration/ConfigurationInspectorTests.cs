@@ -13,6 +13,7 @@ public sealed class ConfigurationInspectorTests
     [InlineData("RpcNet:Transport:PingInterval", "00:00:01", "RpcNet:Transport:PingInterval is not a setting of RpcNet. Valid here: Engine, AllowTls12, IdleTimeout, PauseTimeout, StreamReceiveWindow, IoThreads, InlineShortCalls, CongestionControl, RequireAddressValidation.")]
     [InlineData("RpcNet:Clients:IGreeter:Taget", "x", "RpcNet:Clients:IGreeter:Taget is not a setting of RpcNet. Did you mean RpcNet:Clients:IGreeter:Target?")]
     [InlineData("RpcNet:Servers:internal:Listen:Port", "x", "RpcNet:Servers:internal:Listen is not a setting of RpcNet. Valid here: Address, Certificate.")]
+    [InlineData("RpcNet:Listen:Backlog", "9", "RpcNet:Listen:Backlog is not a setting of RpcNet. Valid here: Address.")]
     [InlineData("RpcNet:Listen:Banana", "x", "RpcNet:Listen:Banana is not a setting of RpcNet. Valid here: Address.")]
     [InlineData("RpcNet:Transport:Engine", "Carrier", "RpcNet:Transport:Engine = 'Carrier': must be Auto, SystemNetQuic, Ngtcp2 or Tcp.")]
     [InlineData("RpcNet:Transport:IdleTimeout", "5", "RpcNet:Transport:IdleTimeout = '5': must be a duration, such as \"500ms\", \"30s\" or \"00:00:02.5\" (hours:minutes:seconds). The number has no unit.")]

@@ -102,7 +102,7 @@ public sealed class ClientTests : IAsyncLifetime
         {
             services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString(), name: "a");
             services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString(), name: "b")
-                .Configure(o => o.Retries.RepeatedStatuses = differ ? [RpcStatusCode.Aborted] : null);
+                .Configure(o => o.Retries.MaxAttempts += differ ? 1 : 0);
         });
         await host.Services.GetRequiredKeyedService<IGreeter>("a").GreetAsync("you", TestContext.Current.CancellationToken);
         await host.Services.GetRequiredKeyedService<IGreeter>("b").GreetAsync("you", TestContext.Current.CancellationToken);

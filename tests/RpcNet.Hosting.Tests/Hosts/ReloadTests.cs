@@ -100,17 +100,6 @@ public sealed class ReloadTests : IDisposable
         await Assert.ThrowsAsync<RpcFaultException>(() => EchoAsync(anew, 100_000).AsTask());
     }
 
-    [Fact]
-    public async Task FormerKeys_Changed_HoldAsTheirSuccessorsDo()
-    {
-        await using var host = await StartAsync(builder => builder.Services.AddRpcNet().Map("a/echo", static (bytes, _) => new(bytes.ToArray())));
-        Change(("RpcNet:Server:Limits:MessageBytes", "50000"), ("RpcNet:Listen:Backlog", "9"));
-        await Eventually.True(() => _log.Has(2025), "the change is logged");
-        await using var later = Connect(host);
-        await Assert.ThrowsAsync<RpcFaultException>(() => EchoAsync(later, 100_000).AsTask());
-        Assert.False(_log.Has(2026));
-    }
-
     [Fact(Timeout = 60_000)]
     public async Task MaxConcurrentCalls_Changed_HoldsAtOnce()
     {

@@ -8,11 +8,11 @@ namespace RpcNet.Hosting.Tests.Transports;
 public sealed class IoThreadsSettingTests
 {
     [Theory]
-    [InlineData("InlineShortCalls", "true", 1, 0)]
-    [InlineData("IoThreads", "0", 0, 0)]
-    [InlineData("IoThreads", "1", 1, 1)]
-    [InlineData("Ngtcp2:IoThreads", "4", 4, 4)]
-    public void Threads_FollowTheLoad_UnlessANumberIsSet(string key, string value, int read, int forEngine)
+    [InlineData("InlineShortCalls", "true", 0)]
+    [InlineData("IoThreads", "0", 0)]
+    [InlineData("IoThreads", "1", 1)]
+    [InlineData("IoThreads", "4", 4)]
+    public void Threads_FollowTheLoad_UnlessANumberIsSet(string key, string value, int threads)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Configuration[$"RpcNet:Transport:{key}"] = value;
@@ -20,6 +20,6 @@ public sealed class IoThreadsSettingTests
         using var host = builder.Build();
 
         var options = host.Services.GetRequiredService<IOptions<RpcNetOptions>>().Value.Transport;
-        Assert.Equal((read, forEngine), (options.IoThreads, TransportFactory.CreateOptions(options, new(default, default)).IoThreads));
+        Assert.Equal((threads, threads), (options.IoThreads, TransportFactory.CreateOptions(options, new(default, default)).IoThreads));
     }
 }

@@ -15,16 +15,14 @@ internal sealed class ChannelContext : ILineChannel
 
     public ChannelContext(EndpointSelector selector, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
     {
-        var filter = options.Filters.OfType<IRetryFilter>().FirstOrDefault();
         (Selector, DefaultTimeout, Time) = (selector, options.DefaultTimeout, selector.Pool.Time);
-        (Retries, WaitsForBusyServers) = (filter?.Replace(options.Retries) ?? options.Retries, filter is not null);
+        Retries = options.Retries;
         selector.HasQueues = true;
         selector.FindLost = subchannels.FindLost;
         ForwardContext = options.ForwardContext;
         AgentBorder = options.AgentBorder;
         Connections = subchannels.Options;
-        MayHaveFilters = Connections is not { Filters.Count: 0 };
-        Filters = Connections is { Filters.Count: > 0 } ? new FilteredSender(Connections, server: null) : null;
+        Filters = Connections.Filters.Count > 0 ? new FilteredSender(Connections, server: null) : null;
         MemoryMetrics.Add(options.Memory);
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
@@ -46,9 +44,6 @@ internal sealed class ChannelContext : ILineChannel
 
     public RpcRetryOptions Retries { get; }
 
-    /// <inheritdoc cref="RetryState.WaitsForBusyServers"/>
-    public bool WaitsForBusyServers { get; }
-
     /// <summary>The timeout, over all attempts, of calls without one of their own.</summary>
     public TimeSpan? DefaultTimeout { get; }
 
@@ -61,11 +56,9 @@ internal sealed class ChannelContext : ILineChannel
     public AgentBorder? AgentBorder { get; }
 
     /// <inheritdoc cref="SubchannelPool.Options"/>
-    public RpcChannelOptions? Connections { get; }
+    public RpcChannelOptions Connections { get; }
 
-    public bool MayHaveFilters { get; }
-
-    /// <summary>Starts the filters of a call that has no server yet; null unless all servers have the same filters.</summary>
+    /// <summary>Starts the filters of a call that has no server yet; null without filters.</summary>
     public FilteredSender? Filters { get; }
 
     public RetryBudget Budget { get; }

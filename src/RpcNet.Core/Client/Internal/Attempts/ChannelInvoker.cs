@@ -27,14 +27,14 @@ internal sealed class ChannelInvoker(ChannelContext channel) : RpcInvoker
             return null;
         }
 
-        var serializer = channel.Connections?.SerializerOf(method);
+        var serializer = channel.Connections.SerializerOf(method);
         if (SharedArguments is { } shared)
         {
             return shared.Take(method, marshaller, serializer, request, isFirst: !Interlocked.Exchange(ref _hasCalled, true));
         }
 
         // A filter can keep its context, or leave an attempt running, after the call has ended.
-        var snapshot = reused is null || channel.MayHaveFilters ? new MessageSnapshot<T>() : reused;
+        var snapshot = reused is null || channel.Filters is not null ? new MessageSnapshot<T>() : reused;
         return snapshot.Take(marshaller, serializer, request);
     }
 

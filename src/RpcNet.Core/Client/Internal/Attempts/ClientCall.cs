@@ -76,12 +76,10 @@ internal class ClientCall : ICallOwner
 
     public CallTraits Traits => new(Method, Timeout, Channel.Retries.MaxAttempts, WaitsForReady)
     {
-        WaitsForBusyServers = Channel.WaitsForBusyServers,
         WaitsWhenFull = Line is not null,
         WaitsAnywhere = WaitsAnywhere,
         HasChosenServer = _invoker!.OnlyServer is not null,
         RestartTimeout = Channel.RestartTimeout,
-        RepeatedStatuses = Channel.Retries.RepeatedStatuses,
         IsOwnServerFull = _isNested ? static () => RpcContextAccessor.Current is { IsServerFull: true } : null,
         Route = _route,
         Advisor = Advisor,
@@ -173,12 +171,8 @@ internal class ClientCall : ICallOwner
 
     public IDisposable? WatchWait(string limit) => _isNested ? _invoker?.Channel.Recorder.WatchNestedWait(Method, limit) : null;
 
-    /// <summary>
-    /// Whether an attempt needs a <see cref="FilterRun"/>. If each server has its own filters, their work must not reach
-    /// another server.
-    /// </summary>
-    public bool HidesTickets(in Attempt attempt) =>
-        Channel is { MayHaveFilters: true, Connections: not null } && attempt.Subchannel.Slots?.Limits(Method) != false;
+    /// <summary>Whether an attempt needs a <see cref="FilterRun"/>.</summary>
+    public bool HidesTickets(in Attempt attempt) => Channel.Filters is not null && attempt.Subchannel.Slots?.Limits(Method) != false;
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;

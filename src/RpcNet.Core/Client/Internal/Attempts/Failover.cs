@@ -158,9 +158,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // A server that can never take the call must not end its wait for others.
         var isPassedBy = attempt.Fault is { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.ResourceExhausted };
         var hasOtherServer = ExpectsOtherServer(now) || (isPassedBy && With(Standing.Lost, Standing.Busy, Standing.Connecting).Count > 0);
-        var state = new RetryState(call.Method.Idempotent, isCommitted, HasAttemptsLeft, hasOtherServer, call.WaitsForBusyServers);
-        return call.Advisor?.Decide(attempt.Fault, state, now.Remaining)
-            ?? RetryPolicy.Decide(attempt.Fault, state, call.RepeatedStatuses);
+        var state = new RetryState(call.Method.Idempotent, isCommitted, HasAttemptsLeft, hasOtherServer);
+        return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
     }
 
     /// <summary>Follows <see cref="Judge"/>, once the channel's budget has paid for the decision or has refused.</summary>

@@ -5,9 +5,6 @@ namespace RpcNet.Client.Internal;
 /// <summary>What <see cref="Failover"/> knows about a call from its start.</summary>
 internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, int MaxAttempts, bool WaitsForReady)
 {
-    /// <inheritdoc cref="RetryState.WaitsForBusyServers"/>
-    public bool WaitsForBusyServers { get; init; }
-
     public bool WaitsWhenFull { get; init; }
 
     /// <summary>Whether the call can take a slot of any server of its route.</summary>
@@ -18,8 +15,6 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
 
     /// <summary>How long a call that has waited for a slot waits for a server to come back.</summary>
     public TimeSpan RestartTimeout { get; init; }
-
-    public IReadOnlyCollection<RpcStatusCode>? RepeatedStatuses { get; init; }
 
     /// <summary>Tells whether the memory budget of the handler's own server is full; null unless a handler makes the call.</summary>
     public Func<bool>? IsOwnServerFull { get; init; }

@@ -40,13 +40,12 @@ internal readonly record struct RetryDecision(RetryAction Action, RetryCost Cost
 /// <param name="IsCommitted">Whether the call is tied to its attempt, for example because its input has been read.</param>
 /// <param name="HasAttemptsLeft">Whether <see cref="RpcRetryOptions.MaxAttempts"/> allows another attempt.</param>
 /// <param name="HasOtherServer">Whether there's a server that the call hasn't tried.</param>
-/// <param name="WaitsForBusyServers">Whether a call that isn't idempotent waits when all servers have refused it.</param>
-internal readonly record struct RetryState(bool IsIdempotent, bool IsCommitted, bool HasAttemptsLeft, bool HasOtherServer, bool WaitsForBusyServers = false);
+internal readonly record struct RetryState(bool IsIdempotent, bool IsCommitted, bool HasAttemptsLeft, bool HasOtherServer);
 
 /// <summary>Decides whether a call is sent again, for every kind of call and target.</summary>
 internal static class RetryPolicy
 {
-    public static RetryDecision Decide(RpcFaultException fault, in RetryState call, IReadOnlyCollection<RpcStatusCode>? repeated = null)
+    public static RetryDecision Decide(RpcFaultException fault, in RetryState call)
     {
         var decision = fault switch
         {
@@ -56,18 +55,15 @@ internal static class RetryPolicy
                 call.HasOtherServer ? new(RetryAction.OtherServer, RetryCost.None, "the server can't take it") : Fail("no server can take it"),
             { ErrorName: not null } => Fail("the service has answered with a declared error"),
             { MayHaveExecuted: true } when !call.IsIdempotent => Fail("it may have run and isn't idempotent"),
-            { MayHaveExecuted: true } when repeated?.Contains(fault.Status) == false => Fail("its status isn't in IdempotentStatuses"),
             { Origin: FaultOrigin.Backpressure } => new(RetryAction.Wait, RetryCost.None, "the server has no room for it yet"),
             { Origin: FaultOrigin.Connection } =>
                 new(RetryAction.Reconnect, fault.MayHaveExecuted ? RetryCost.Attempt : RetryCost.None, "its connection was lost"),
             { Status: RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented, MayHaveExecuted: false } =>
                 new(RetryAction.OtherServer, RetryCost.None, "it didn't reach a service"),
             { Status: RpcStatusCode.Unavailable } or { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false } =>
-                call.IsIdempotent || call.HasOtherServer || call.WaitsForBusyServers
-                    ? new(call.IsIdempotent || !call.HasOtherServer ? RetryAction.Wait : RetryAction.OtherServer, RetryCost.Budget, "the server is busy")
+                call.IsIdempotent || call.HasOtherServer
+                    ? new(call.IsIdempotent ? RetryAction.Wait : RetryAction.OtherServer, RetryCost.Budget, "the server is busy")
                     : Fail("all servers are busy"),
-            { MayHaveExecuted: true } when repeated is not null =>
-                new(RetryAction.Wait, RetryCost.Budget, "its status is in IdempotentStatuses"),
             _ => Fail("the server has answered"),
         };
         return Limit(decision, call);

@@ -30,8 +30,8 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     /// <summary>Raised when a connection changes its state. Handlers must not block.</summary>
     public event Action<RpcEndpoint, RpcChannelStateChange>? StateChanged;
 
-    /// <summary>The options of all subchannels; null if each server has its own.</summary>
-    public RpcChannelOptions? Options { get; init; }
+    /// <summary>The options of all subchannels.</summary>
+    public required RpcChannelOptions Options { get; init; }
 
     /// <summary>The number of endpoints that have a subchannel.</summary>
     public int Count => _leases.Count;
