@@ -17,13 +17,7 @@ public sealed class RpcConcurrencyLimitAttribute(int maxCalls) : Attribute
     /// <summary>The most calls that run at a time.</summary>
     public int MaxCalls { get; } = maxCalls;
 
-    /// <summary>The most calls that wait at one server. Further calls are refused with ResourceExhausted.</summary>
-    /// <value>At least 0; default 1,000. Unless you set it, calls that wait at their own client don't count.</value>
-    public int MaxWaiting
-    {
-        get => StatedMaxWaiting ?? 1000;
-        set => StatedMaxWaiting = value;
-    }
-
-    internal int? StatedMaxWaiting { get; private set; }
+    /// <summary>The most calls that wait for one server, there or at their clients. Further calls are refused with ResourceExhausted.</summary>
+    /// <value>At least 0, or -1 (the default) for not set. Then 1,000 calls can wait at a server, and any number at their clients.</value>
+    public int MaxWaiting { get; set; } = -1;
 }

@@ -46,24 +46,13 @@ public sealed class Ngtcp2TransportOptions
     public Ngtcp2CongestionControl CongestionControl { get; init; }
 
     /// <summary>
-    /// The number of I/O threads of each listener, and of all outgoing connections together. If it isn't set, or is 0, one thread
-    /// grows under load to one for each processor. If it's set to another number, each connection stays on its thread, and
+    /// The number of I/O threads of each listener, and of all outgoing connections together. With 0, one thread
+    /// grows under load to one for each processor. With another number, each connection stays on its thread, and
     /// <see cref="MaxHalfOpenConnections"/> and <see cref="RetryThreshold"/> count once for each thread.
     /// </summary>
-    /// <value>Default 1, and more under load; 0 … 64.</value>
+    /// <value>Default 0; 0 … 64.</value>
     [AllowedRange(0, 64)]
-    public int IoThreads
-    {
-        get;
-        init
-        {
-            field = value;
-            FixedIoThreads = value;
-        }
-    } = 1;
-
-    /// <summary>The number that was set; 0 if the threads follow the load. The public default stays 1, as programs may read it.</summary>
-    internal int FixedIoThreads { get; private init; }
+    public int IoThreads { get; init; }
 
     /// <summary>
     /// How long an I/O thread polls for packets after stream data was received or acknowledged, before it sleeps. On a short path the
@@ -176,10 +165,10 @@ public sealed class Ngtcp2TransportOptions
     /// <summary>False for tests that move the connections themselves.</summary>
     internal bool Balances { get; init; } = true;
 
-    internal int MaxIoThreads => FixedIoThreads == 0 ? Processors : FixedIoThreads;
+    internal int MaxIoThreads => IoThreads == 0 ? Processors : IoThreads;
 
     /// <summary>Whether the number of I/O threads changes with the load.</summary>
-    internal bool FollowsLoad => FixedIoThreads == 0 && Processors > 1;
+    internal bool FollowsLoad => IoThreads == 0 && Processors > 1;
 
     internal int NativeCongestionControl => CongestionControl switch
     {

@@ -28,7 +28,7 @@ public sealed class RpcBalancingOptions
     /// Whether a call waits for its turn, until its deadline, when all servers have <see cref="MaxCallsPerServer"/> calls.
     /// If false, it fails immediately with ResourceExhausted.
     /// </summary>
-    /// <value>Default null: calls wait if the limit is 1,024, and fail with any other limit.</value>
+    /// <value>Default null: calls wait, unless RpcNet:Cluster:Balancing says otherwise for members.</value>
     public bool? WaitWhenFull { get; set; }
 
     /// <summary>

@@ -214,12 +214,11 @@ internal sealed partial class OutsideMemory(
         }
     }
 
-    // MaxForwarded is a released name, which log queries can use.
     [LoggerMessage(1114, LogLevel.Warning,
         "Refused a request from outside: {Reason}. Arriving bodies can have {MaxArriving} bytes together "
         + "(RpcNet:Server:MaxArrivingBytes, at most an eighth of the process's memory and half of the budget). "
-        + "The memory budget is {MaxForwarded} bytes (RpcNet:MemoryBudgetBytes) ({Suppressed} similar messages suppressed)")]
-    private static partial void LogRefused(ILogger logger, string reason, long maxArriving, long maxForwarded, long suppressed);
+        + "The memory budget is {Budget} bytes (RpcNet:MemoryBudgetBytes) ({Suppressed} similar messages suppressed)")]
+    private static partial void LogRefused(ILogger logger, string reason, long maxArriving, long budget, long suppressed);
 
     /// <summary>The memory of one arriving body. Only <see cref="OutsideMemory"/> changes it.</summary>
     internal sealed class Reservation(string connection)

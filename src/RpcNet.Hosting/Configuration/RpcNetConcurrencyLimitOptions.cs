@@ -10,14 +10,8 @@ public sealed class RpcNetConcurrencyLimitOptions
     [AllowedRange(1, 10_000_000)]
     public int? MaxCalls { get; set; }
 
-    /// <summary>The most calls that wait for a slot at one server. Lower it to refuse calls instead of letting them wait.</summary>
-    /// <value>0 … 10,000,000; default 1,000. Unless you set it, calls that wait at their own client don't count.</value>
+    /// <summary>The most calls that wait for a slot of one server, there or at their clients. Set it to refuse calls instead of letting them wait.</summary>
+    /// <value>0 … 10,000,000; default null: 1,000 calls can wait at a server, and any number at their clients.</value>
     [AllowedRange(0, 10_000_000)]
-    public int MaxWaiting
-    {
-        get => StatedMaxWaiting ?? 1000;
-        set => StatedMaxWaiting = value;
-    }
-
-    internal int? StatedMaxWaiting { get; private set; }
+    public int? MaxWaiting { get; set; }
 }

@@ -71,24 +71,12 @@ public sealed class RpcNetTransportOptions
     public int StreamReceiveWindow { get; set; } = 1 << 20;
 
     /// <summary>
-    /// I/O threads of each listener, and again of all outgoing connections together. If you don't set it, or set 0, one thread
-    /// grows under load to one for each processor. Any other number that you set is fixed, including 1.
-    /// Only the ngtcp2 engine has it.
+    /// I/O threads of each listener, and again of all outgoing connections together. With 0, one thread grows under load to
+    /// one for each processor. Set another number to fix it. Only the ngtcp2 engine has it.
     /// </summary>
-    /// <value>0 … 64; default 1.</value>
+    /// <value>0 … 64; default 0.</value>
     [AllowedRange(0, 64)]
-    public int IoThreads
-    {
-        get;
-        set
-        {
-            field = value;
-            FixedIoThreads = value;
-        }
-    } = 1;
-
-    /// <summary>The number that was set; 0 if the threads follow the load. The public default stays 1, as programs may read it.</summary>
-    internal int FixedIoThreads { get; private set; }
+    public int IoThreads { get; set; }
 
     /// <summary>
     /// Whether ngtcp2's I/O threads run the handlers of small unary calls, and the code that awaits their answers, as long as they're short.

@@ -54,11 +54,13 @@ internal sealed class StatedLimits(ServerRegistration registration, IReadOnlyLis
         var now = services.GetClock().GetElapsedTime(0);
         foreach (var (key, limit) in options.ConcurrencyLimits)
         {
+            var maxWaiting = limit.MaxWaiting ?? MethodLimits.DefaultMaxWaiting;
+
             // A key can be spelled like the name of an attribute's queue.
-            _ofSettings.TryAdd(key, new SlotQueue(key, limit.MaxCalls!.Value, limit.MaxWaiting) { Id = ~SlotSettings.HashOf(key) });
+            _ofSettings.TryAdd(key, new SlotQueue(key, limit.MaxCalls!.Value, maxWaiting) { Id = ~SlotSettings.HashOf(key) });
             lock (_ofSettings[key].Gate)
             {
-                _ofSettings[key].Restate(limit.MaxCalls.Value, limit.MaxWaiting, now, limit.StatedMaxWaiting is not null);
+                _ofSettings[key].Restate(limit.MaxCalls.Value, maxWaiting, now, limitsClients: limit.MaxWaiting is not null);
             }
         }
 

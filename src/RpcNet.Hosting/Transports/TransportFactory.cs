@@ -46,7 +46,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
 
     internal static Ngtcp2TransportOptions CreateOptions(RpcNetTransportOptions options, TransportKeys keys) => new()
     {
-        IoThreads = options.FixedIoThreads,
+        IoThreads = options.IoThreads,
         InlineShortCalls = options.InlineShortCalls,
         CongestionControl = options.CongestionControl,
         Retry = options.RequireAddressValidation ? Ngtcp2RetryPolicy.Always : Ngtcp2RetryPolicy.UnderLoad,

@@ -129,7 +129,7 @@ public sealed class RoutingDecisionTests : IDisposable
     [Fact]
     public async Task Full_IsShed()
     {
-        await using var workers = await StartAsync(1, o => o.MaxCallsPerServer = 1);
+        await using var workers = await StartAsync(1, o => (o.MaxCallsPerServer, o.WaitWhenFull) = (1, false));
         using var lease = workers.Registry.Select();
 
         var fault = await Assert.ThrowsAsync<RpcFaultException>(async () => await workers.WriteAsync());

@@ -53,7 +53,7 @@ internal sealed class EndpointSelector
     public bool HasOnlyLost => Health.Snapshot.LastResort.Count == 0 && FindFallback() is not null;
 
     /// <summary>Whether a call that finds all endpoints at the limit waits at its channel.</summary>
-    public bool WaitsWhenFull => HasQueues && Health.Options.WaitWhenFull == true && MaxCalls < int.MaxValue;
+    public bool WaitsWhenFull => HasQueues && Health.Options.WaitWhenFull != false && MaxCalls < int.MaxValue;
 
     /// <summary>Each side has its own balancer, because balancers take turns and cache by their set of candidates.</summary>
     private ILoadBalancer CanaryBalancer => field ??= _pool.CreateBalancer(Health.Options);

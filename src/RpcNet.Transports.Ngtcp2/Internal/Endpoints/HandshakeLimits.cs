@@ -94,5 +94,5 @@ internal sealed class HandshakeLimits(Ngtcp2TransportOptions engine, LoopClock c
 
     // Threads that come with the load don't raise a limit, or a flood would raise it.
     private static int ForStatedThreads(Ngtcp2TransportOptions engine, int limit) =>
-        int.CreateSaturating((long)limit * Math.Max(1, engine.FixedIoThreads));
+        int.CreateSaturating((long)limit * Math.Max(1, engine.IoThreads));
 }

@@ -47,7 +47,7 @@ internal sealed class ListenerPort : IPacketSink
                 shards[index] = Loops.Add(loop => new ListenerShard(loop, this, index));
             }
 
-            if (engine.FixedIoThreads > 1)
+            if (engine.IoThreads > 1)
             {
                 // If the kernel can't steer, the threads forward packets to each other.
                 sockets.TrySteer(Loops.GetPlacement().Threads);

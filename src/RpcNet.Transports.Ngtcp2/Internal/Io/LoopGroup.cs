@@ -77,7 +77,7 @@ internal sealed class LoopGroup
     {
         lock (_gate)
         {
-            if (_loops.Count < Math.Max(1, _options.FixedIoThreads) && _loops.TrueForAll(static loop => loop.ShardCount > 0))
+            if (_loops.Count < Math.Max(1, _options.IoThreads) && _loops.TrueForAll(static loop => loop.ShardCount > 0))
             {
                 StartLoop();
             }

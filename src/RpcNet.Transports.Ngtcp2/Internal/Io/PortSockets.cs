@@ -27,7 +27,7 @@ internal sealed class PortSockets : IDisposable
         _options = options;
 
         // A stated number of threads must also work where a socket can't be shared after it was bound.
-        var isShared = options.FixedIoThreads > 1;
+        var isShared = options.IoThreads > 1;
         if (isShared)
         {
             // A shared socket could join another program's port, even if Linux chooses the port.

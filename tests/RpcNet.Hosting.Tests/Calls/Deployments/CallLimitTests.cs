@@ -17,7 +17,9 @@ public sealed class CallLimitTests : TargetTests
     public async Task OwnCalls_ThatALateReportIncludes_CountOnce(TargetKind kind, int limit, int milliseconds)
     {
         await using var d = await Deployment.StartAsync(3);
-        var client = d.Client(kind, o => o.Balancing = new() { MaxCallsPerServer = limit, Strategy = LoadBalancingStrategy.StickyKeys });
+        var client = d.Client(
+            kind,
+            o => o.Balancing = new() { MaxCallsPerServer = limit, WaitWhenFull = false, Strategy = LoadBalancingStrategy.StickyKeys });
 
         var outcomes = await d.RepeatAsync(90, async i =>
         {
@@ -34,7 +36,7 @@ public sealed class CallLimitTests : TargetTests
     public async Task CallOfAnother_RightAfterAnOwnCall_CountsUntilItIsOver(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
-        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 1 });
+        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 1, WaitWhenFull = false });
         await d.RunAsync(() => client.RunAsync(new Job()));
         var others = await d.BeginAsync(d.Client(TargetKind.Address), new Job(Milliseconds: 10_000));
         await d.AdvanceAsync(8);

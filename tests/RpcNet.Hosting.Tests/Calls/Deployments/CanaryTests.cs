@@ -108,7 +108,7 @@ public sealed class CanaryTests : TargetTests
     public async Task Call_ThatFailedEverywhere_AndFindsItsSideFull_Ends()
     {
         await using var d = await StartAsync(percent: 100);
-        var client = d.Client(TargetKind.Cluster, static o => o.Balancing = new() { MaxCallsPerServer = 1 });
+        var client = d.Client(TargetKind.Cluster, static o => o.Balancing = new() { MaxCallsPerServer = 1, WaitWhenFull = false });
         Task<string> filling = null!;
         d.OnJob = (_, job, _) =>
         {

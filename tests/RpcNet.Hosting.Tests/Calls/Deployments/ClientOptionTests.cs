@@ -134,10 +134,10 @@ public sealed class ClientOptionTests : TargetTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task WaitWhenFull_True_CallsTakeTurnsUntilTheirDeadline(TargetKind kind)
+    public async Task MaxCallsPerServer_Reached_CallsTakeTurnsUntilTheirDeadline(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
-        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2, WaitWhenFull = true });
+        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2 });
         var running = await d.BeginAsync(client, new Job(Milliseconds: 2000), 3);
         var fault = await d.FaultAsync(() => client.WithTimeout(TimeSpan.FromSeconds(1)).RunAsync(new Job()));
         Assert.Equal((RpcStatusCode.DeadlineExceeded, false, 2), (fault.Status, fault.MayHaveExecuted, d.Runs.Count));
@@ -170,10 +170,10 @@ public sealed class ClientOptionTests : TargetTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task MaxCallsPerServer_Reached_ShedsCalls(TargetKind kind)
+    public async Task WaitWhenFull_False_ShedsCalls(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
-        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2 });
+        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2, WaitWhenFull = false });
         var running = await d.BeginAsync(client, new Job(Milliseconds: 5000), 2);
 
         // By then, the dead address of a name is back from its ejection.

@@ -31,7 +31,7 @@ public sealed class OwnRoomTests : TargetTests
     public async Task OwnCall_InFlight_DoesNotCountAgainstMaxCallsPerServer()
     {
         await using var d = await Deployment.StartAsync(1);
-        var channel = d.Channel(TargetKind.Address, static o => o.Balancing = new() { MaxCallsPerServer = 1 });
+        var channel = d.Channel(TargetKind.Address, static o => o.Balancing = new() { MaxCallsPerServer = 1, WaitWhenFull = false });
         await d.RunAsync(async () =>
         {
             var own = channel.InvokeUnaryAsync(Describe, "", Soon, default).AsTask();

@@ -5,6 +5,12 @@ namespace RpcNet.Server.Internal;
 /// <summary>Turns the attributes of one server into slots, with or without a host.</summary>
 internal sealed class MethodLimits(Func<string, Exception> createError)
 {
+    /// <summary>The most calls that wait at a server unless the application sets MaxWaiting.</summary>
+    public const int DefaultMaxWaiting = 1000;
+
+    /// <summary>The default of <see cref="RpcConcurrencyLimitAttribute.MaxWaiting"/>, because an attribute can't have a nullable number.</summary>
+    private const int NotSet = -1;
+
     /// <summary>By the member that states the limit.</summary>
     private readonly Dictionary<MemberInfo, SlotQueue> _queues = [];
 
@@ -29,13 +35,13 @@ internal sealed class MethodLimits(Func<string, Exception> createError)
         }
 
         var name = member is Type ? method.Descriptor.ServiceName : method.Descriptor.FullName;
-        if (limit is not { MaxCalls: >= 1, MaxWaiting: >= 0 })
+        if (limit is not { MaxCalls: >= 1, MaxWaiting: >= NotSet })
         {
             throw createError($"[RpcConcurrencyLimit] of {name}: MaxCalls must be at least 1, and MaxWaiting at least 0.");
         }
 
-        var limitsClients = limit.StatedMaxWaiting is not null;
-        _queues.TryAdd(member, new SlotQueue(name, limit.MaxCalls, limit.MaxWaiting, limitsClients));
+        var isSet = limit.MaxWaiting != NotSet;
+        _queues.TryAdd(member, new SlotQueue(name, limit.MaxCalls, isSet ? limit.MaxWaiting : DefaultMaxWaiting, limitsClients: isSet));
         return _queues[member];
     }
 }
