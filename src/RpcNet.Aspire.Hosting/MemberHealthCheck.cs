@@ -9,6 +9,8 @@ namespace RpcNet.Aspire.Hosting;
 /// </summary>
 internal sealed class MemberHealthCheck(IResource member, ClusterPlan plan, MemberClient client) : IHealthCheck
 {
+    private const string HealthMethod = "rpcnet.Health/Check";
+
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var addresses = plan.GetAddresses(member);
@@ -24,7 +26,7 @@ internal sealed class MemberHealthCheck(IResource member, ClusterPlan plan, Memb
         try
         {
             var status = await client.CallAsync(
-                address, channel => channel.CallAsync<string, string>(BuiltInServices.HealthCheck, "", cancellationToken: cancellationToken), cancellationToken).ConfigureAwait(false);
+                address, channel => channel.CallAsync<string, string>(HealthMethod, "", cancellationToken: cancellationToken), cancellationToken).ConfigureAwait(false);
             return status == "SERVING" ? null : $"{address} says that it isn't healthy.";
         }
         catch (RpcFaultException e)

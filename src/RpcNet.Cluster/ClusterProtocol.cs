@@ -3,7 +3,7 @@ using System.Net.Security;
 namespace RpcNet.Cluster;
 
 /// <summary>Constants of the gossip protocol.</summary>
-public static class ClusterProtocol
+internal static class ClusterProtocol
 {
     /// <summary>The application protocol (ALPN) of gossip connections.</summary>
     public static readonly SslApplicationProtocol Alpn = new("rpcnet-cluster/1");

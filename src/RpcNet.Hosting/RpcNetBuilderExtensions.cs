@@ -142,7 +142,7 @@ public static class RpcNetBuilderExtensions
         builder.AddFilter(new RpcInlineFilter(filter));
 
     /// <summary>
-    /// Serves the health of the host's checks over RPC (<see cref="BuiltInServices.HealthCheck"/>), for probes.
+    /// Serves the health of the host's checks over RPC (rpcnet.Health/Check), for probes.
     /// </summary>
     /// <remarks>
     /// The whole server ("") is "SERVING" while no check is unhealthy. A service is judged by the checks that bear its name as a tag,

@@ -1,7 +1,7 @@
 namespace RpcNet.OpenTelemetry;
 
 /// <summary>The names of RpcNet's activity source and meters, for use without the OpenTelemetry SDK.</summary>
-public static class RpcNetInstrumentation
+internal static class RpcNetInstrumentation
 {
     /// <summary>The activity source. Each call has a span at the client and a span at the server.</summary>
     public const string ActivitySource = "RpcNet";

@@ -14,7 +14,7 @@ namespace RpcNet.Cluster;
 /// <see cref="DirectorTarget"/>.
 /// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
-public sealed class DirectorServer : IDirectorService
+internal sealed class DirectorServer : IDirectorService
 {
     private const int MaxWorkers = 1000;
 

@@ -20,8 +20,7 @@ internal static class DirectorTarget
     /// <param name="loggerFactory">Where to log.</param>
     /// <param name="timeProvider">The clock.</param>
     /// <param name="credentials">Null if the client has no token.</param>
-    /// <exception cref="FormatException">A director isn't of the form "host:port".</exception>
-    /// <exception cref="TagExpressionException">The tags are malformed.</exception>
+    /// <exception cref="FormatException">A director isn't of the form "host:port", or the tags are malformed.</exception>
     public static RpcTarget Create(
         string directors,
         string? tags,

@@ -21,7 +21,7 @@ namespace RpcNet.Cluster;
 /// <see cref="LeaveAsync"/> and <see cref="DisposeAsync"/>, and then dispose the listener. Without the leave, the other members
 /// see this node fail. All members can be called concurrently.
 /// </remarks>
-public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
+internal sealed class ClusterNode : IClusterMembership, IAsyncDisposable
 {
     /// <summary>How many events a subscription buffers before it drops.</summary>
     private const int EventBufferSize = 1024;

@@ -27,7 +27,8 @@ public sealed partial class TagExpression
 
         private bool AtEnd => _index >= _text.Length;
 
-        public TagExpressionException Error(Complaint complaint) => new(_text, complaint.Index, complaint.Text);
+        public FormatException Error(Complaint complaint) =>
+            new($"The tag expression '{RpcText.ToPrintable(_text)}' is invalid at position {complaint.Index + 1}: {complaint.Text}");
 
         public TagExpression? Parse(out Complaint complaint)
         {

@@ -42,7 +42,7 @@ public sealed partial class TagExpression : IEquatable<TagExpression>, IParsable
     internal int Count => _conditions.Length;
 
     /// <summary>Parses an expression.</summary>
-    /// <exception cref="TagExpressionException">The expression is malformed. The message says where, and what was expected.</exception>
+    /// <exception cref="FormatException">The expression is malformed. The message says where, and what was expected.</exception>
     public static TagExpression Parse(string? expression)
     {
         var parser = new Parser(expression ?? "");

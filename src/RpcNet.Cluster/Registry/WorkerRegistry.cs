@@ -19,7 +19,6 @@ namespace RpcNet.Cluster;
 /// <remarks>
 /// All members may be called concurrently. "Workers" are the members with the tag <c>role=worker</c>; with a tag expression, methods find
 /// any member. The registry connects to workers once the process selects one or reads a worker's load.
-/// Dispose a registry that you create. Unlike a channel, it isn't closed by a garbage collection.
 /// </remarks>
 public sealed partial class WorkerRegistry : IAsyncDisposable
 {
@@ -51,7 +50,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <param name="timeProvider">The clock.</param>
     /// <param name="seed">The seed of all random choices; null uses the clock.</param>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
-    public WorkerRegistry(
+    internal WorkerRegistry(
         IClusterMembership membership,
         ITransport? transport = null,
         RpcChannelOptions? connections = null,
@@ -113,7 +112,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>
     /// Raised for each decision about a call or a worker, while the call waits. Handlers must return quickly and must not throw.
     /// </summary>
-    public event EventHandler<RoutingDecision>? DecisionMade;
+    internal event EventHandler<RoutingDecision>? DecisionMade;
 
     /// <summary>All workers in any state, ordered by id.</summary>
     public ImmutableArray<Worker> Workers => ToWorkers(_workers.Endpoints);
@@ -146,7 +145,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// </summary>
     /// <param name="tags">A tag expression such as "role=worker,gpu=true"; null or empty means "role=worker".</param>
     /// <param name="shareConnections">Whether the channel uses this registry's connections instead of its own.</param>
-    /// <exception cref="TagExpressionException">The expression is malformed.</exception>
+    /// <exception cref="FormatException">The expression is malformed.</exception>
     public RpcTarget Target(string? tags = null, bool shareConnections = true)
     {
         var expression = string.IsNullOrEmpty(tags) ? _workerTags : TagExpression.Parse(tags);
@@ -158,7 +157,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     }
 
     /// <summary>Returns the members that match a tag expression, in any state, ordered by id.</summary>
-    /// <exception cref="TagExpressionException">The expression is malformed.</exception>
+    /// <exception cref="FormatException">The expression is malformed.</exception>
     public ImmutableArray<Worker> WorkersWithTags(string? expression) => ToWorkers(GetSelector(expression).Endpoints);
 
     /// <summary>Starts to follow the membership. Completes when the current members are known.</summary>
@@ -186,7 +185,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>Selects a member. Returns false when none can take a call.</summary>
     /// <param name="expression">A tag expression that the member must match; null matches any worker.</param>
     /// <param name="lease">The selected worker. The call counts as in flight until the lease is disposed.</param>
-    /// <exception cref="TagExpressionException">The expression is malformed.</exception>
+    /// <exception cref="FormatException">The expression is malformed.</exception>
     public bool TrySelect(string? expression, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out WorkerLease? lease)
     {
         lease = TryLease(expression, []);
@@ -196,7 +195,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>
     /// Selects a member that matches <paramref name="expression"/> (null matches any worker) and isn't in <paramref name="exclude"/>.
     /// </summary>
-    /// <exception cref="TagExpressionException">The expression is malformed.</exception>
+    /// <exception cref="FormatException">The expression is malformed.</exception>
     /// <exception cref="RpcFaultException">
     /// Unavailable: no member matches, or none of them is ready for calls; the message lists the members there are. ResourceExhausted: all
     /// matching members are at their limit of calls.

@@ -1,7 +1,7 @@
 namespace RpcNet.Balancing;
 
 /// <summary>The kinds of routing decisions.</summary>
-public enum RoutingDecisionKind
+internal enum RoutingDecisionKind
 {
     /// <summary>A server was selected for a call.</summary>
     Selected,
@@ -30,4 +30,4 @@ public enum RoutingDecisionKind
 /// <param name="Endpoint">The server; null when the decision concerns all of them.</param>
 /// <param name="Method">The method's full name; null when the decision doesn't concern a call.</param>
 /// <param name="Reason">The reason in readable form; null when there's nothing to add.</param>
-public readonly record struct RoutingDecision(RoutingDecisionKind Kind, RpcEndpoint? Endpoint, string? Method, string? Reason);
+internal readonly record struct RoutingDecision(RoutingDecisionKind Kind, RpcEndpoint? Endpoint, string? Method, string? Reason);

@@ -29,4 +29,4 @@ public enum RpcEndpointState
 /// <param name="Endpoint">The endpoint.</param>
 /// <param name="State">Its state after the change.</param>
 /// <param name="Reason">The reason in readable form; null when there's nothing to add.</param>
-public readonly record struct RpcEndpointChange(RpcEndpoint Endpoint, RpcEndpointState State, string? Reason);
+internal readonly record struct RpcEndpointChange(RpcEndpoint Endpoint, RpcEndpointState State, string? Reason);

@@ -1,7 +1,7 @@
 namespace RpcNet;
 
 /// <summary>The methods of the services that RpcNet has for tools. A server has them after <c>AddBuiltInServices()</c>.</summary>
-public static class BuiltInServices
+internal static class BuiltInServices
 {
     /// <summary>
     /// Takes a service's name, or "" for the whole server. Returns "SERVING" or "NOT_SERVING"; fails with NotFound when the server doesn't

@@ -179,7 +179,7 @@ public interface IRpcFilter
 }
 
 /// <summary>A filter that calls a delegate.</summary>
-public sealed class RpcInlineFilter(Func<RpcCallContext, RpcFilterDelegate, ValueTask> filter) : IRpcFilter
+internal sealed class RpcInlineFilter(Func<RpcCallContext, RpcFilterDelegate, ValueTask> filter) : IRpcFilter
 {
     /// <inheritdoc/>
     public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) => filter(context, next);

@@ -66,7 +66,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 
     /// <summary>Raised when a connection to one of the target's servers changes its state. Handlers must not block.</summary>
     /// <remarks>A connected channel that has a handler stays open until it's disposed.</remarks>
-    public event EventHandler<RpcChannelStateChange>? StateChanged
+    internal event EventHandler<RpcChannelStateChange>? StateChanged
     {
         add
         {

@@ -1,7 +1,7 @@
 namespace RpcNet.Client;
 
 /// <summary>The state of a connection.</summary>
-public enum RpcChannelState
+internal enum RpcChannelState
 {
     /// <summary>Not connected; the next call connects.</summary>
     Idle,
@@ -21,4 +21,4 @@ public enum RpcChannelState
 /// <summary>A change of state.</summary>
 /// <param name="State">The new state.</param>
 /// <param name="Reason">Why the state changed, in readable form; null when there's nothing to add.</param>
-public readonly record struct RpcChannelStateChange(RpcChannelState State, string? Reason);
+internal readonly record struct RpcChannelStateChange(RpcChannelState State, string? Reason);

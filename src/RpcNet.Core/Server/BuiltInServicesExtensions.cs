@@ -7,8 +7,7 @@ namespace RpcNet.Server;
 public static class BuiltInServicesExtensions
 {
     /// <summary>
-    /// Adds <see cref="BuiltInServices.HealthCheck"/>, <see cref="BuiltInServices.DescribeMethods"/> and
-    /// <see cref="BuiltInServices.DescribeMessages"/>.
+    /// Adds the services that the rpcnet tool and probes call: rpcnet.Health and rpcnet.Describe.
     /// </summary>
     /// <param name="services">The server's services.</param>
     /// <param name="isHealthy">Whether a service is healthy, or the whole server for ""; null means always healthy.</param>

@@ -86,7 +86,7 @@ public sealed class RpcServerOptions
     public Func<RpcMethod, Func<RpcCallContext, ValueTask>?>? Authorize { get; init; }
 
     /// <summary>Creates the service scope of a call. With null, handlers have no services.</summary>
-    public Func<IRpcServiceScope>? CreateScope { get; init; }
+    internal Func<IRpcServiceScope>? CreateScope { get; init; }
 
     internal MemoryBudget Memory { get; init; } = MemoryBudget.Process;
 
@@ -116,7 +116,7 @@ public sealed class RpcServerOptions
 }
 
 /// <summary>The services of a call. Disposed when the call ends.</summary>
-public interface IRpcServiceScope : IAsyncDisposable
+internal interface IRpcServiceScope : IAsyncDisposable
 {
     /// <summary>The service provider.</summary>
     IServiceProvider Services { get; }

@@ -55,7 +55,7 @@ internal sealed class AgentTargets : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <exception cref="TagExpressionException">The expression is malformed.</exception>
+    /// <exception cref="FormatException">The expression is malformed.</exception>
     public RpcTarget Create(string tags)
     {
         var expression = TagExpression.Parse(tags);

@@ -6,7 +6,7 @@ namespace RpcNet.Hosting;
 /// <remarks>
 /// To add engines, register your own implementation before AddRpcNet. To use one engine with your own options, register an <see cref="ITransport"/>.
 /// </remarks>
-public interface IRpcTransportFactory
+internal interface IRpcTransportFactory
 {
     /// <summary>Creates the engine.</summary>
     /// <exception cref="RpcNetStartupException">It can't be loaded on this machine; the message names what to install.</exception>

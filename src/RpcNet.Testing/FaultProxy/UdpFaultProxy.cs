@@ -56,10 +56,10 @@ public sealed class UdpFaultProxy : IAsyncDisposable
     }
 
     /// <summary>What happened to datagrams on the way to the target.</summary>
-    public UdpFaultStatistics ToTargetStatistics => _toTarget.Statistics;
+    internal UdpFaultStatistics ToTargetStatistics => _toTarget.Statistics;
 
     /// <summary>What happened to datagrams on the way back to the clients.</summary>
-    public UdpFaultStatistics ToClientStatistics => _toClient.Statistics;
+    internal UdpFaultStatistics ToClientStatistics => _toClient.Statistics;
 
     /// <summary>Sets the faults of both directions.</summary>
     public void SetFaults(UdpFaults faults) => ToTarget = ToClient = faults;

@@ -13,7 +13,7 @@ namespace RpcNet.Testing.FaultProxy;
 /// <param name="Corrupted">Datagrams with a flipped bit.</param>
 /// <param name="Truncated">Datagrams cut short.</param>
 /// <param name="Unsendable">Datagrams that the system refused to send, for example because nothing listens at the destination.</param>
-public sealed record UdpFaultStatistics(
+internal sealed record UdpFaultStatistics(
     long Received,
     long Sent,
     long SentBytes,

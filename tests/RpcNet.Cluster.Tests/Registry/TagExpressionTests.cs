@@ -96,9 +96,9 @@ public class TagExpressionTests
     [InlineData("a=\"\\n\"", 4, "may follow a backslash")]
     public void Parse_Malformed_NamesThePositionAndWhatBelongsThere(string expression, int position, string complaint)
     {
-        var error = Assert.Throws<TagExpressionException>(() => TagExpression.Parse(expression));
+        var error = Assert.Throws<FormatException>(() => TagExpression.Parse(expression));
 
-        Assert.Equal(position, error.Position);
+        Assert.Contains($"at position {position}:", error.Message, StringComparison.Ordinal);
         Assert.Contains(complaint, error.Message, StringComparison.Ordinal);
         Assert.Contains(expression, error.Message, StringComparison.Ordinal);
         Assert.False(TagExpression.TryParse(expression, out _, out var same));

@@ -52,13 +52,7 @@ internal static class Messages
 
     private static async Task CheckFilterAsync(IHost host)
     {
-        var filter = new RpcInlineFilter(static (call, next) =>
-        {
-            var seen = (Payment)call.Request!;
-            seen.Key ??= "key";
-            seen.Labels.Add("label");
-            return next(call);
-        });
+        var filter = new KeyFilter();
         await using var channel = host.Get<IRpcChannelFactory>().Create(host.GetAddress(), o => o.AddFilter(filter));
         var payment = new Payment();
         Check("a filter's key reaches the server", "key", await channel.CreateClient<IAccounts>().PayAsync(payment));
@@ -71,6 +65,17 @@ internal static class Messages
         MessagePackRpcSerializer.Default.Serialize(buffer, value);
         var bytes = buffer.WrittenMemory;
         return MessagePackRpcSerializer.Default.Deserialize<T>(ref bytes);
+    }
+
+    private sealed class KeyFilter : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
+        {
+            var seen = (Payment)context.Request!;
+            seen.Key ??= "key";
+            seen.Labels.Add("label");
+            return next(context);
+        }
     }
 
     private sealed class Accounts : IAccounts

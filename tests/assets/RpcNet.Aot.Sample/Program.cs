@@ -22,18 +22,14 @@ ITransport transport = Ngtcp2Transport.IsSupported ? new Ngtcp2Transport() : new
 Console.WriteLine($"engine: {transport.Name}");
 using var certificate = CreateCertificate();
 var compression = new RpcCompressionOptions { Algorithm = RpcCompressionAlgorithm.Brotli };
-var filtered = 0;
+var filter = new CountingFilter();
 var server = new RpcServer(
     new RpcServiceMap().AddService<IReadings>(new Readings()).AddService<IStock>(new Stock()).AddService<IParcels>(new Parcels())
         .AddValidation().AddBuiltInServices(),
     new RpcServerOptions
     {
         Compression = compression,
-        Filters = [new RpcInlineFilter((context, next) =>
-        {
-            Interlocked.Increment(ref filtered);
-            return next(context);
-        })],
+        Filters = [filter],
     });
 await using var listener = await RpcListener.StartAsync(
     transport, new IPEndPoint(IPAddress.Loopback, 0), new TlsServerOptions { SelectIdentity = _ => new TlsIdentity(certificate) }, [server]);
@@ -69,7 +65,7 @@ catch (RpcFaultException e)
 
 var describe = new RpcUnaryMethod<string, List<string>>("rpcnet.Describe", "Methods", RpcMarshaller.Value<string>(), RpcMarshaller.Value<List<string>>());
 Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 6);
-Check($"filter ({filtered} calls)", filtered == 7); // It does not see the call to a built-in service.
+Check($"filter ({filter.Calls} calls)", filter.Calls == 7); // It does not see the call to a built-in service.
 await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
 await Parcels.CheckAsync(channel.CreateClient<IParcels>(), channel, Check);
 Limits.Check(Check);
@@ -117,4 +113,17 @@ static X509Certificate2 CreateCertificate()
     request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));
     var now = DateTimeOffset.UtcNow;
     return request.CreateSelfSigned(now.AddMinutes(-5), now.AddHours(1));
+}
+
+internal sealed class CountingFilter : IRpcFilter
+{
+    private int _calls;
+
+    public int Calls => _calls;
+
+    public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
+    {
+        Interlocked.Increment(ref _calls);
+        return next(context);
+    }
 }

@@ -5,7 +5,7 @@ using RpcNet.Resolvers;
 namespace RpcNet.Cluster;
 
 /// <summary>Whether a worker takes calls.</summary>
-public enum WorkerPhase
+internal enum WorkerPhase
 {
     /// <summary>Ready for calls.</summary>
     Ready = 0,
@@ -19,7 +19,7 @@ public enum WorkerPhase
 
 /// <summary>A worker's load, reported directly to the processes that call it, never by gossip.</summary>
 [GenerateShape]
-public sealed partial record LoadReport
+internal sealed partial record LoadReport
 {
     /// <summary>
     /// Increases with each report, so that an older report never replaces a newer one. Starts again when the worker restarts.

@@ -12,7 +12,7 @@ namespace RpcNet.Cluster;
 /// All members may be called concurrently. Register the reporter with <see cref="AddTo"/> before you create the server, then call
 /// <see cref="Attach(RpcServer)"/>. Until then it reports no calls.
 /// </remarks>
-public sealed class WorkerLoadReporter : ILoadService, IDisposable
+internal sealed class WorkerLoadReporter : ILoadService, IDisposable
 {
     /// <summary>The most watchers at a time. Further registries go by their own calls.</summary>
     private const int MaxWatchers = 256;
