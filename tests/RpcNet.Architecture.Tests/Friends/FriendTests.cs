@@ -61,7 +61,7 @@ public sealed class FriendTests
         Assert.Equal(
             [
                 "RpcNet.Hosting.Agents.AgentTargets", "RpcNet.Hosting.Certificates.AgentName", "RpcNet.Hosting.Certificates.IssuedRecords",
-                "RpcNet.Hosting.Clients.ClientChannels", "RpcNet.Hosting.ClusterAuthority.get_Records",
+                "RpcNet.Hosting.Clients.ClientChannels", "RpcNet.Hosting.ClusterAuthority.get_Records", "RpcNet.Hosting.IRpcTransportFactory",
             ],
             uses.Where(static use => !use.StartsWith(AdminNamespace, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
     }

@@ -18,7 +18,7 @@ public sealed class GeneratedFilesTests
     {
         var options = JsonNode.Parse(SchemaWriter.Write())!["properties"]!["RpcNet"]!["properties"]!;
         var threads = options["Transport"]!["properties"]!["IoThreads"]!;
-        Assert.Equal((0, 64, 1), ((int)threads["minimum"]!, (int)threads["maximum"]!, (int)threads["default"]!));
+        Assert.Equal((0, 64, 0), ((int)threads["minimum"]!, (int)threads["maximum"]!, (int)threads["default"]!));
         Assert.Equal(["Auto", "SystemNetQuic", "Ngtcp2", "Tcp"], options["Transport"]!["properties"]!["Engine"]!["enum"]!.AsArray().Select(n => (string)n!));
         Assert.Equal("""["string","boolean","number"]""", options["Cluster"]!["properties"]!["Tags"]!["additionalProperties"]!["type"]!.ToJsonString());
         Assert.NotNull(options["Clients"]!["additionalProperties"]!["properties"]!["Target"]);
