@@ -28,9 +28,6 @@ public abstract class RpcMarshaller<T>
     /// <summary>Returns the marshaller that reads the arguments of a caller, whose contract may have more or fewer.</summary>
     internal virtual RpcMarshaller<T> ForCaller(ArgumentForm form) => this;
 
-    /// <summary>Returns the marshaller that writes the arguments for a server whose method has so many parameters.</summary>
-    internal virtual RpcMarshaller<T> ForServer(int parameters) => this;
-
     /// <summary>Whether nothing but the serializer writes or reads the payload's bytes.</summary>
     /// <remarks>That's known for the marshallers that RpcNet generates within a contract's class.</remarks>
     internal virtual bool HasOnlyValues => (bool)(_isGenerated ??=

@@ -71,20 +71,13 @@ public abstract class RpcOptionalArguments<T> : RpcMarshaller<T>
 
         return sent == _count || !TryReadValue(serializer, payload, out _)
             ? arguments
-            : throw new RpcSerializationException($"The request can be one argument or a list of {sent}. Update the caller's contract, or its RpcNet to 0.3 or later.");
+            : throw new RpcSerializationException($"The request can be one argument or a list of {sent}. Update the caller's contract, or let the caller state ARGUMENT_FORM.");
     }
 
     internal sealed override RpcMarshaller<T> ForCaller(ArgumentForm form) => form switch
     {
         ArgumentForm.Value or ArgumentForm.OptionalValue => _value,
         ArgumentForm.List or ArgumentForm.ListWithOneRequired or ArgumentForm.OptionalList => _list,
-        _ => this,
-    };
-
-    internal sealed override RpcMarshaller<T> ForServer(int parameters) => (parameters, Form) switch
-    {
-        (0, ArgumentForm.OptionalValue or ArgumentForm.OptionalList) => _none,
-        (1, ArgumentForm.ListWithOneRequired or ArgumentForm.OptionalList) => _value,
         _ => this,
     };
 

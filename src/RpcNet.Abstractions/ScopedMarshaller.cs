@@ -51,8 +51,6 @@ internal sealed class ScopedMarshaller<T> : RpcMarshaller<T>
 
     internal override RpcMarshaller<T> ForCaller(ArgumentForm form) => WrapVariant(_inner.ForCaller(form));
 
-    internal override RpcMarshaller<T> ForServer(int parameters) => WrapVariant(_inner.ForServer(parameters));
-
     private ScopedMarshaller<T> WrapVariant(RpcMarshaller<T> variant)
     {
         if (variant == _inner)

@@ -36,7 +36,7 @@ public sealed class RpcServerDescription
     /// <param name="options">The call's options.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="RpcFaultException">
-    /// The call failed. Unimplemented means that the server doesn't describe its messages, as those of version 0.1.
+    /// The call failed. Unimplemented means that the server doesn't describe its messages.
     /// </exception>
     public static async ValueTask<RpcServerDescription> GetAsync(
         RpcInvoker invoker, string prefix = "", RpcCallOptions? options = null, CancellationToken cancellationToken = default)
@@ -51,7 +51,7 @@ public sealed class RpcServerDescription
         {
             throw new RpcFaultException(
                 RpcStatusCode.Unimplemented,
-                "The server doesn't describe its messages. Update RpcNet there: version 0.1 can't do it. Or call the server with its contract.",
+                "The server doesn't describe its messages. Call it with its contract.",
                 innerException: e);
         }
         catch (RpcSerializationException e)

@@ -129,9 +129,9 @@ internal static class Faults
     public static InvalidOperationException MissingResponse(RpcMethod method) =>
         new($"A filter returned without a response for {method.FullName}. It must call next or set context.Response.");
 
-    /// <summary>A server of 0.1 or 0.2 would take the outside caller for the gateway.</summary>
+    /// <summary>A server in another language that ignores the key "forwarded" would take the outside caller for the gateway.</summary>
     public static RpcFaultException CannotForward(object server) =>
-        new(RpcStatusCode.Unavailable, $"The server at {server} can't take forwarded calls, because it would give them this process's rights. Update its RpcNet to 0.3 or later.")
+        new(RpcStatusCode.Unavailable, $"The server at {server} can't take forwarded calls, because it would give them this process's rights. Its SETTINGS lack ReadsForwarded.")
         {
             MayHaveExecuted = false,
             Origin = FaultOrigin.Withheld,
@@ -140,7 +140,7 @@ internal static class Faults
     /// <summary>Like a server without the method, this one is avoided while its connection lasts, and isn't ejected.</summary>
     public static RpcFaultException CannotForwardUser(object server) => new(
         RpcStatusCode.Unimplemented,
-        $"The server at {server} doesn't accept forwarded users. Call AcceptForwardedUsers() there, with RpcNet 0.4 or later.")
+        $"The server at {server} doesn't accept forwarded users. Call AcceptForwardedUsers() there.")
     {
         MayHaveExecuted = false,
         Origin = FaultOrigin.Withheld,

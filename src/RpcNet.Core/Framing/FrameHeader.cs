@@ -44,7 +44,7 @@ internal enum FrameFlags : byte
     /// <summary>FAULT, with <see cref="NotExecuted"/>: the server has no room for the request now. The client should send it again later.</summary>
     SendLater = 16,
 
-    /// <summary>REQUEST: a server without a free slot should answer with a ticket, because the call can go elsewhere.</summary>
+    /// <summary>REQUEST, with the key "slot": the call could run at another server, so it must keep its input until it has a slot.</summary>
     TakesTicket = SendLater,
 }
 

@@ -6,7 +6,7 @@ namespace RpcNet.Framing;
 /// </summary>
 internal static class SpareCalls
 {
-    /// <summary>A server before 0.6 doesn't say how much room it has, so it gets only a quarter more than one connection.</summary>
+    /// <summary>A server in another language may not say how much room it has. It gets a quarter more than one connection.</summary>
     public const int Unstated = 256;
 
     /// <summary>The other half of MaxConcurrentCalls is for small calls and new clients.</summary>

@@ -9,7 +9,7 @@ internal sealed record CallerTerms(long User, long Pass, bool UsesPass, bool May
 {
     public static CallerTerms None { get; } = new(User: 0, Pass: 0, UsesPass: false, MayRenew: false);
 
-    /// <summary>Returns null for a client before RpcNet 0.6, which sends no numbers.</summary>
+    /// <summary>Returns null if the client doesn't send these optional numbers.</summary>
     public static CallerTerms? Read(ReadOnlySpan<long> numbers) => numbers switch
     {
         [0, 0, _, 0, ..] => None,

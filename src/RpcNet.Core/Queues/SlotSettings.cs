@@ -7,7 +7,7 @@ namespace RpcNet.Queues;
 /// <param name="Methods">The hashes of the limited methods.</param>
 internal sealed record SlotSettings(long ServerId, ImmutableHashSet<uint> Methods)
 {
-    /// <summary>This many fit into SETTINGS. Calls of further methods wait with single tickets.</summary>
+    /// <summary>This many fit into SETTINGS. Calls of further methods wait at the server.</summary>
     public const int MaxMethods = 400;
 
     public static SlotSettings None { get; } = new(0, []);

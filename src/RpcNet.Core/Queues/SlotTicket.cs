@@ -7,17 +7,14 @@ namespace RpcNet.Queues;
 /// <param name="Offer">A free slot that the server keeps for the client; 0 for none.</param>
 internal sealed record SlotTicket(long Id, long ServerId = 0, long Queue = 0, long Caller = 0, long Offer = 0)
 {
-    /// <summary>Whether the ticket is good for only one call, like all tickets of RpcNet 0.4.</summary>
-    public bool IsSingle => ServerId == 0;
-
     /// <summary>Names the user of the call's token; 0 without one. All servers use the same number for a user.</summary>
     public long User { get; init; }
 
     /// <summary>Lets this one call run at this server as that user, even after the token has expired; 0 for none.</summary>
     public long Pass { get; init; }
 
-    /// <summary>What travels beside the id.</summary>
-    public long[]? Terms => IsSingle ? null : [ServerId, Queue, Caller, Offer, User, Pass];
+    /// <summary>What travels beside the id; null for the reserved values.</summary>
+    public long[]? Terms => ServerId == 0 ? null : [ServerId, Queue, Caller, Offer, User, Pass];
 
     public static SlotTicket Read(RpcFaultException fault) => fault.SlotTerms switch
     {

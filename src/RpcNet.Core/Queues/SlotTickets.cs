@@ -4,9 +4,6 @@ using RpcNet.Queues;
 
 namespace RpcNet;
 
-/// <summary>How the wait with a single ticket has ended. The numbers are on the wire.</summary>
-internal enum SlotOutcome { Gone, Granted, QueueFull }
-
 /// <summary>The service rpcnet.Slots, and the values that stand in for a ticket. Real tickets are negative.</summary>
 internal static class SlotTickets
 {
@@ -30,13 +27,10 @@ internal static class SlotTickets
     public static RpcStreamingMethod<long, SlotMessage, SlotMessage> Watch { get; } =
         new(Service, "Watch", RpcMethodKind.Bidirectional, RpcMarshaller.Value<long>(), new Messages(), new Messages());
 
-    /// <summary>Enters the queue with a single ticket, and returns a <see cref="SlotOutcome"/>.</summary>
-    public static RpcUnaryMethod<long, int> Wait { get; } = Create("Wait");
+    /// <summary>Gives up a ticket's place or slot, and returns 0.</summary>
+    public static RpcUnaryMethod<long, int> Drop { get; } = new(Service, "Drop", RpcMarshaller.Value<long>(), RpcMarshaller.Value<int>());
 
-    /// <summary>Gives up a ticket's place or slot.</summary>
-    public static RpcUnaryMethod<long, int> Drop { get; } = Create("Drop");
-
-    public static bool Owns(RpcMethod method) => method == Watch || method == Wait || method == Drop;
+    public static bool Owns(RpcMethod method) => method == Watch || method == Drop;
 
     public static RpcFaultException CreateFault(string message, SlotTicket ticket) =>
         new(RpcStatusCode.ResourceExhausted, message)
@@ -45,9 +39,6 @@ internal static class SlotTickets
             SlotTicket = ticket.Id,
             SlotTerms = ticket.Terms,
         };
-
-    private static RpcUnaryMethod<long, int> Create(string name) =>
-        new(Service, name, RpcMarshaller.Value<long>(), RpcMarshaller.Value<int>());
 
     private sealed class Messages : RpcMarshaller<SlotMessage>
     {

@@ -142,14 +142,14 @@ public sealed class CallCommandTests(OrdersServer server) : IClassFixture<Orders
         Assert.Contains("\n  \"Customer\": \"Zoë\",", result.Output.ReplaceLineEndings("\n"));
     }
 
-    /// <summary>As in version 0.1, whose servers only list their methods, and only if the application wants it.</summary>
+    /// <summary>A server in another language need not describe its messages.</summary>
     [Fact]
     public async Task Server_WithoutDescriptions_IsNamedAsSuch()
     {
         await using var old = await PlainServer.StartAsync(new RpcServiceMap().MapUnary<string, string>("old.Service/Method", static (text, _, _) => new(text)));
         var (code, _, errors) = await Run(["call", old.Address, "old.Service/Method", "\"x\"", "--insecure"]);
         Assert.Equal(ExitCodes.Of(RpcStatusCode.Unimplemented), code);
-        Assert.Contains("Update RpcNet there", errors);
+        Assert.Contains("Call it with its contract", errors);
     }
 
     private static async Task<(int Code, string Output, string Errors)> Run(string[] arguments, string input = "")

@@ -165,7 +165,7 @@ public sealed class DescriptionTests : IAsyncLifetime
         await using var old = await RpcFixture.StartAsync();
         var fault = await Assert.ThrowsAsync<RpcFaultException>(async () => await RpcServerDescription.GetAsync(old.Channel, cancellationToken: Token));
         Assert.Equal(RpcStatusCode.Unimplemented, fault.Status);
-        Assert.Contains("Update RpcNet there", fault.Message);
+        Assert.Contains("Call it with its contract", fault.Message);
     }
 
     [Fact]

@@ -63,7 +63,7 @@ internal sealed class EngineFixture : IAsyncDisposable
         }
     }
 
-    private static ITransport CreateTransport(string engine, Ngtcp2TransportOptions? ngtcp2)
+    public static ITransport CreateTransport(string engine, Ngtcp2TransportOptions? ngtcp2 = null)
     {
         if (engine == "InMemory")
         {

@@ -132,7 +132,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         }
     }
 
-    /// <summary>A client with a clock of its own sends no times, like RpcNet 0.3.</summary>
+    /// <summary>A client with a clock of its own sends no times, like many clients in other languages.</summary>
     [Fact]
     public async Task Calls_WithoutAClock_WaitAfterAStall()
     {

@@ -23,7 +23,7 @@ internal static class Keywords
     /// <summary>The MessagePack that stands for an argument that is left out, in base64.</summary>
     public const string Default = "x-msgpack-default";
 
-    /// <summary>On the arguments: true if each optional one has a <see cref="Default"/>. Servers of 0.2 describe optional arguments as required.</summary>
+    /// <summary>On the arguments: true if each optional one has a <see cref="Default"/>.</summary>
     public const string HasDefaults = "x-msgpack-defaults";
 
     /// <summary>On the items of a stream: true if they're the parts of a Stream, which begins with an empty one.</summary>

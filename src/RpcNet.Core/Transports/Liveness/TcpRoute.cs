@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 
 namespace RpcNet.Transports.Liveness;
 
-/// <summary>The ends of a TCP connection as one side sees them. They show a translated address, and 0.4 needs them for pauses.</summary>
+/// <summary>The ends of a TCP connection as one side sees them. They show a translated address.</summary>
 /// <param name="Value">From the highest bits: 16 bits of the SHA-256 of the server's address as IPv6, the server's port, the client's port.</param>
 internal readonly record struct TcpRoute(long Value)
 {
@@ -15,9 +14,6 @@ internal readonly record struct TcpRoute(long Value)
     /// <summary>Enough of an address to compare it, and too little to reveal it.</summary>
     public static ushort HashOf(IPAddress address) =>
         BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(address.MapToIPv6().GetAddressBytes()));
-
-    public static TcpRoute Of(Socket socket, bool isServer) =>
-        Of((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!, isServer);
 
     public static TcpRoute Of(IPEndPoint local, IPEndPoint remote, bool isServer) => isServer ? Of(remote, local) : Of(local, remote);
 

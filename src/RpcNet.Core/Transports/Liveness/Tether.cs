@@ -24,14 +24,12 @@ internal sealed class Tether
     /// <summary>The client's first byte. No TLS record begins with it.</summary>
     public const byte Greeting = (byte)'R';
 
-    /// <summary>The greeting, the server's token and the client's <see cref="TcpRoute"/>.</summary>
+    /// <summary>The greeting, the server's token and 8 bytes that the server ignores.</summary>
     public const int HelloBytes = 1 + sizeof(long) + sizeof(long);
 
     public const byte Accepted = (byte)'D';
 
-    // Peers of version 0.4 ask whether this process runs.
-    private const byte Question = (byte)'?';
-    private const byte Answer = (byte)'!';
+    private const byte SignOfLife = (byte)'!';
 
     private Socket? _socket;
 
@@ -49,13 +47,8 @@ internal sealed class Tether
             socket.NoDelay = true;
             Interlocked.Exchange(ref _socket, socket)?.Dispose();
             var buffer = new byte[64];
-            while (await socket.ReceiveAsync(buffer, cancellationToken).ConfigureAwait(false) is var read and > 0)
+            while (await socket.ReceiveAsync(buffer, cancellationToken).ConfigureAwait(false) > 0)
             {
-                if (buffer.AsSpan(0, read).Contains(Question))
-                {
-                    KeepAlive();
-                }
-
                 // A peer that sends without end doesn't get to keep a thread.
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
@@ -82,7 +75,7 @@ internal sealed class Tether
     {
         try
         {
-            Volatile.Read(ref _socket)?.Send([Answer], SocketFlags.None, out _);
+            Volatile.Read(ref _socket)?.Send([SignOfLife], SocketFlags.None, out _);
         }
         catch (ObjectDisposedException)
         {

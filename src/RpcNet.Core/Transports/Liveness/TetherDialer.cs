@@ -104,7 +104,7 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
         }
     }
 
-    /// <returns>Whether the server has accepted the tether. One of version 0.4 has two answers that say so.</returns>
+    /// <returns>Whether the server has accepted the tether.</returns>
     private async Task<bool> GreetAsync(Socket socket, CancellationToken ended)
     {
         using var timeout = new CancellationTokenSource(s_interval, time);
@@ -113,9 +113,8 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
         var bytes = new byte[Tether.HelloBytes];
         bytes[0] = Tether.Greeting;
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1), token);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1 + sizeof(long)), TcpRoute.Of(socket, isServer: false).Value);
         await socket.SendAsync(bytes, limit.Token).ConfigureAwait(false);
         var read = await socket.ReceiveAsync(bytes.AsMemory(0, 1), limit.Token).ConfigureAwait(false);
-        return read == 1 && bytes[0] is Tether.Accepted or (byte)'P';
+        return read == 1 && bytes[0] == Tether.Accepted;
     }
 }

@@ -45,7 +45,7 @@ internal sealed class TranslatedAddresses(ITransport tcp, TimeSpan headStart, Ti
     /// <summary>The next connection to the address begins with QUIC again.</summary>
     public void Forget(EndPoint server) => _translated.TryRemove(server, out _);
 
-    /// <summary>Returns and remembers whether a new TCP connection is translated. Servers say that since 0.4.</summary>
+    /// <summary>Returns and remembers whether a new TCP connection is translated.</summary>
     public bool Examine(ITransportConnection connection, TransportConnectOptions options)
     {
         if (!options.AvoidsTranslation)

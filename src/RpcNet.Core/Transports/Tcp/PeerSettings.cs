@@ -23,7 +23,7 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         SendsPings = 6,
     }
 
-    /// <summary>The connection's ends as it sees them; null before version 0.4.</summary>
+    /// <summary>The connection's ends as it sees them; null if it doesn't say.</summary>
     public TcpRoute? Route { get; private init; }
 
     /// <summary>Whether it asks for the signs of life that it needs, so that this side may rest.</summary>

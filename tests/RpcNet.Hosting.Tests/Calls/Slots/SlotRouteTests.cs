@@ -37,6 +37,23 @@ public sealed class SlotRouteTests
     }
 
     [Fact]
+    public async Task Calls_WhoseMetadataLeavesNoRoomForTheKeySlot_WaitAtTheServer()
+    {
+        await using var d = await Deployment.StartAsync(2, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster);
+        await d.BeginAsync(client, new Job(Milliseconds: 1000), count: 2);
+
+        // Whatever else an extension has, some of these sizes fit only without the key, and the largest don't fit at all.
+        var calls = Enumerable.Range(0, 50).Select(i => client.WithMetadata(new RpcMetadata { { "pad", new string('x', 8192 - (4 * i)) } }));
+        var outcomes = await d.RunAsync(() => Task.WhenAll(calls.Select(static async call =>
+            await Record.ExceptionAsync(async () => await call.RunAsync(new Job())))));
+
+        Assert.NotNull(outcomes[0]);
+        Assert.Null(outcomes[^1]);
+        Assert.All(outcomes.OfType<Exception>(), static e => Assert.Contains("MetadataBytes", e.Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task CallToAll_AtFullWorkers_RunsOnceAtEach()
     {
         await using var d = await Deployment.StartAsync(2, SlotTests.Limit(1));

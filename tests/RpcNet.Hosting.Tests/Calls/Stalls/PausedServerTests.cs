@@ -199,7 +199,7 @@ public sealed class PausedServerTests : IAsyncDisposable
         }
     }
 
-    /// <summary>A client with a clock of its own sends no timestamps, like RpcNet 0.3.</summary>
+    /// <summary>A client with a clock of its own sends no timestamps, like many clients in other languages.</summary>
     private sealed class OwnClock(TimeProvider time) : TimeProvider
     {
         public override long TimestampFrequency => time.TimestampFrequency;

@@ -210,7 +210,7 @@ internal class ClientCall : ICallOwner
         Slot = attempt.Slot,
         Filters = attempt.Filters,
         Credentials = attempt.Credentials,
-        Flags = WaitsAnywhere && !HasSingleOffer(attempt) ? FrameFlags.TakesTicket : default,
+        WaitsAnywhere = WaitsAnywhere,
     };
 
     /// <summary>Makes all attempts of the call.</summary>
@@ -299,7 +299,4 @@ internal class ClientCall : ICallOwner
         Span = null;
         Received = null;
     }
-
-    /// <summary>With the flag, a server of RpcNet 0.4 would send a late request back. It could be too late each time.</summary>
-    private static bool HasSingleOffer(in Attempt attempt) => attempt.Slot is { Ticket: < 0, ServerId: 0 };
 }

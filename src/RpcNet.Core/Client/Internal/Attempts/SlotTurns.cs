@@ -37,7 +37,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     {
         SlotTickets.AskFirst => fault.Origin != FaultOrigin.Server,
         SlotTickets.NeedsArguments => sent is { OnlyAsks: true },
-        var ticket => ticket < 0,
+        var ticket => ticket < 0 && fault.SlotTerms is not null,
     };
 
     /// <summary>Among waiting calls, a call only asks. It then can't overtake them, or be lost with the server.</summary>

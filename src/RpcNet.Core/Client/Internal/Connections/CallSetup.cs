@@ -20,8 +20,8 @@ internal readonly record struct CallSetup(
     /// <inheritdoc cref="RpcCallOptions.User"/>
     public byte[]? User { get; init; }
 
-    /// <summary><see cref="FrameFlags.TakesTicket"/> or none.</summary>
-    public FrameFlags Flags { get; init; }
+    /// <summary>Whether the call could take a slot of another server.</summary>
+    public bool WaitsAnywhere { get; init; }
 
     /// <summary>Null for a first attempt, which runs if a slot is free.</summary>
     public SlotRequest? Slot { get; init; }

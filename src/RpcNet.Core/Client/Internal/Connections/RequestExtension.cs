@@ -12,8 +12,9 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
     private readonly bool _sendsTime = settings.Peer.Clock is not null && stalls.IsEnabled;
     private readonly WireClock _clock = new(stalls);
 
+    /// <returns>The flags of the request that belong to its extension.</returns>
     /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
-    public void Write(
+    public FrameFlags Write(
         PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
         RpcMethod method, bool isInLane, bool joinsBatch = false)
     {
@@ -96,5 +97,8 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
         }
 
         settings.CheckMetadata(extension, buffer.Count - start);
+
+        // Without the key "slot", the call waits at the server.
+        return setup.WaitsAnywhere && extension.Slot is not null ? FrameFlags.TakesTicket : FrameFlags.None;
     }
 }

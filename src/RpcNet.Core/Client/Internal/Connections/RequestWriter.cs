@@ -6,16 +6,11 @@ using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>
-/// Writes requests and their items in the form that a connection's server reads, and owns what probes have shown about that form.
-/// Any thread may use it.
-/// </summary>
+/// <summary>Writes requests and their items in the form that a connection's server reads. Any thread may use it.</summary>
 internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptions options, StallMonitor stalls)
 {
     /// <summary>Above this size, sending a request in vain costs more than the round trip for asking.</summary>
     private const int MaxUninvitedBytes = 64 * 1024;
-
-    public ServerParameters Parameters { get; } = new(settings.Peer.ReadsArgumentForms);
 
     public RequestExtension Extension { get; } = new(settings, options, stalls);
 
@@ -23,7 +18,10 @@ internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptio
 
     public StreamFrameWriter CreateFrameWriter(ITransportStream stream, CallMemory? memory) => new(stream, settings.Compression, memory);
 
-    /// <summary>Appends a call's arguments, in the form that the server reads.</summary>
+    /// <summary>Returns the flags that state the form of a method's arguments, if the server reads them.</summary>
+    public FrameFlags StateForm(RpcMethod method) => settings.Peer.ReadsArgumentForms ? method.ArgumentForm.ToFlags() : FrameFlags.None;
+
+    /// <summary>Appends a call's arguments.</summary>
     /// <inheritdoc cref="PayloadCompression.Write"/>
     public (int Length, FrameFlags Flags) Write<T>(
         RpcMethod method, RpcMarshaller<T> marshaller, in T request, in CallSetup setup, PooledBufferWriter buffer, int maxBytes)
@@ -33,16 +31,15 @@ internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptio
             return default;
         }
 
-        var fitted = Parameters.Fit(method, marshaller);
         var serializer = SerializerOf(method);
         if (setup.Arguments is not MessageSnapshot<T> snapshot)
         {
-            return settings.Compression.Write(fitted, serializer, buffer, request, maxBytes);
+            return settings.Compression.Write(marshaller, serializer, buffer, request, maxBytes);
         }
 
-        return snapshot.TryAppend(fitted, serializer, settings.Compression, buffer, maxBytes, out var written)
+        return snapshot.TryAppend(marshaller, serializer, settings.Compression, buffer, maxBytes, out var written)
             ? written
-            : settings.Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
+            : settings.Compression.Write(marshaller, serializer, buffer, snapshot.Copy, maxBytes);
     }
 
     /// <summary>Serializes the arguments of a call that has its own stream.</summary>
@@ -85,8 +82,7 @@ internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptio
             return null;
         }
 
-        var fitted = Parameters.Fit(method, marshaller);
-        return snapshot.TryLend(fitted, SerializerOf(method), settings.Compression, settings.MessageLimit.Bytes);
+        return snapshot.TryLend(marshaller, SerializerOf(method), settings.Compression, settings.MessageLimit.Bytes);
     }
 
     /// <exception cref="RpcFaultException">The call must ask for a slot before it sends this many bytes.</exception>

@@ -62,35 +62,6 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>Keeps an additional connection open until the call ends.</summary>
     public IDisposable? ConnectionLease { get; set; }
 
-    /// <summary>What's known about the server that the stream leads to.</summary>
-    public ServerParameters Parameters => _requests.Parameters;
-
-    /// <summary>Sends <see cref="ServerParameters.Probe"/> and ends the attempt. Returns the fault that it got, or null.</summary>
-    public static async ValueTask<RpcFaultException?> ProbeAsync(StreamAttempt probe)
-    {
-        await using (probe.ConfigureAwait(false))
-        {
-            try
-            {
-                // Only MessagePack is certain to refuse the probe.
-                using var buffer = new PooledBufferWriter();
-                buffer.Write(ServerParameters.Probe.Span);
-                probe.AppendRequest(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput);
-                await probe.FlushRequestAsync(endStream: true).ConfigureAwait(false);
-                await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
-                return null;
-            }
-            catch (Exception e) when (e.IsOutOfMemory() || e.InnerException?.IsOutOfMemory() == true)
-            {
-                throw Faults.RequestFailure(probe._method, e);
-            }
-            catch (RpcFaultException fault)
-            {
-                return fault;
-            }
-        }
-    }
-
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static async ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
         StreamCalls calls,
@@ -259,7 +230,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         try
         {
             var message = serialized ?? _requests.Serialize(_method, marshaller, request, _setup, buffer!);
-            AppendRequest(message, _requests.SerializerOf(_method), flags | _requests.Parameters.FlagsOf(_method));
+            AppendRequest(message, _requests.SerializerOf(_method), flags | _requests.StateForm(_method));
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
@@ -274,9 +245,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
     {
         _requests.ThrowIfUninvited(_method, _setup, message.Payload.Length);
         using var extension = new PooledBufferWriter();
-        _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
+        flags |= _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
         _writer.AppendVarInt(StreamType.Call);
-        _writer.AppendLast(FrameType.Request, flags | _setup.Flags, extension.WrittenSpan, message);
+        _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
     }
 
     private async ValueTask FlushRequestAsync(bool endStream)

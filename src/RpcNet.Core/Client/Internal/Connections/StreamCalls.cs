@@ -81,21 +81,9 @@ internal sealed class StreamCalls(
 
     /// <summary>Opens the stream of an attempt, here or through the overflow. The caller disposes the attempt.</summary>
     public async ValueTask<StreamAttempt> OpenAsync(
-        RpcMethod method, CallSetup setup, IStreamOverflow overflow, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var call = TryEnter(method)
-                ? await OpenEnteredAsync(method, setup, cancellationToken).ConfigureAwait(false)
-                : await overflow.OpenAsync(this, method, setup, cancellationToken).ConfigureAwait(false);
-            if (!call.Parameters.NeedsProbe(method))
-            {
-                return call;
-            }
-
-            call.Parameters.Learn(method, await StreamAttempt.ProbeAsync(call).ConfigureAwait(false));
-        }
-    }
+        RpcMethod method, CallSetup setup, IStreamOverflow overflow, CancellationToken cancellationToken) => TryEnter(method)
+        ? await OpenEnteredAsync(method, setup, cancellationToken).ConfigureAwait(false)
+        : await overflow.OpenAsync(this, method, setup, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Counts a call if there's room. The caller then calls <see cref="OpenEnteredAsync"/> or <see cref="CancelEntry"/>.</summary>
     public bool TryEnter(RpcMethod method)

@@ -31,7 +31,7 @@ internal sealed class UnarySender(
     {
         response = default;
         tookSlot = false;
-        if (requests.Parameters.NeedsProbe(method) || requests.IsLarge(setup))
+        if (requests.IsLarge(setup))
         {
             response = StreamAttempt.UnaryAsync(streamCalls, overflow, method, request, serialized: null, setup, cancellationToken);
             return true;
@@ -48,7 +48,8 @@ internal sealed class UnarySender(
         try
         {
             var serializer = requests.SerializerOf(method);
-            requests.Extension.Write(buffer, setup, timeout, serializer, method, isInLane: true, joinsBatch: lane.Writer.HasBatch);
+            var slotFlags = requests.Extension.Write(
+                buffer, setup, timeout, serializer, method, isInLane: true, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
             var maxBytes = Math.Max(settings.MessageLimit.Bytes, settings.MaxInlineBytes);
             var (payloadLength, flags) = requests.Write(method, method.Request, request, setup, buffer, maxBytes);
@@ -72,7 +73,7 @@ internal sealed class UnarySender(
                 return true;
             }
 
-            flags |= requests.Parameters.FlagsOf(method) | setup.Flags;
+            flags |= requests.StateForm(method) | slotFlags;
             var methodId = lane.GetMethodId(method);
             call = LaneAttempt<TRequest, TResponse>.Rent(method);
             call.Attach(laneCalls, responses, lane, setup, cancellationToken);

@@ -129,12 +129,6 @@ internal sealed class CallGroup(long id, object key)
 
     private void CountEachCallOnce()
     {
-        // A single ticket counts where it was issued.
-        if (_demands.Exists(static d => d is { Link.Ticket.IsSingle: true, Counted: > 0 }))
-        {
-            return;
-        }
-
         var missing = Members - _maybeRunning - _demands.Sum(static d => d.Counted);
         for (; missing > 0 && _demands.Count > 0; missing--)
         {

@@ -152,13 +152,8 @@ internal sealed class LineDriver
         }
     }
 
-    private SlotLink OpenLink(RpcEndpoint server, SlotTicket ticket)
+    private WatchLink OpenLink(RpcEndpoint server, SlotTicket ticket)
     {
-        if (ticket.IsSingle)
-        {
-            return new SingleTicketLink(server, ticket, _subchannels, _gate, Receive);
-        }
-
         var link = new WatchLink(server, ticket);
         _ = BackgroundTasks.RunDetached(() => RunLinkAsync(link));
         return link;

@@ -48,13 +48,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
     /// <summary>Adds a call, or takes it back after its turn. It gets exactly one further turn, unless it leaves.</summary>
     public void Enter(LineCall call, LineEntry entry, TimeSpan now)
     {
-        var key = FindGroupKey(call, entry.Ticket);
-        if (!key.Equals(call.GroupKey))
-        {
-            Leave(call, now);
-        }
-
-        var group = call.Group ?? Join(call, key);
+        var group = call.Group ?? Join(call, call.GroupKey ?? (entry.Ticket!.Queue, entry.Ticket.Caller));
         EndVisit(call);
         group.Waiting.Add(call);
         _waiting.Add(call);
@@ -162,10 +156,6 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
         }
     }
 
-    /// <summary>A call keeps its first group, except that a single ticket needs a group of its own.</summary>
-    private static object FindGroupKey(LineCall call, SlotTicket? ticket) =>
-        ticket is { IsSingle: true } ? call : call.GroupKey ?? (ticket!.Queue, ticket.Caller);
-
     private static void EndVisit(LineCall call)
     {
         if (call.Visited is { } server)
@@ -181,13 +171,13 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
         addressee?.OnAnswered(link);
 
         // Several servers may make an offer for the same call. The others serve the next callers.
-        var call = FindNext(addressee?.Waiting) ?? (link.Ticket.IsSingle ? null : FindNext(_waiting));
+        var call = FindNext(addressee?.Waiting) ?? FindNext(_waiting);
         if (call is { Group: { } group })
         {
             Remove(call);
             call.Offer = (link, offer.Id);
             link.OffersInUse++;
-            var server = new LineServer(link.Server, TakesAsks: !link.Ticket.IsSingle);
+            var server = new LineServer(link.Server, TakesAsks: true);
             call.Give(new LineTurn(TurnKind.Offer, server, offer.Id) { ServerId = link.Ticket.ServerId, Servers = _servers });
             Update(group, now);
         }

@@ -1,5 +1,6 @@
 using RpcNet.Balancing;
 using RpcNet.Queues;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
@@ -7,6 +8,8 @@ namespace RpcNet.Client.Internal;
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class SlotLines(ILineChannel channel, SubchannelPool subchannels)
 {
+    private static readonly TimeSpan DropTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private volatile LineDriver[] _drivers = [];
 
@@ -24,8 +27,24 @@ internal sealed class SlotLines(ILineChannel channel, SubchannelPool subchannels
         return false;
     }
 
-    /// <summary>Gives up a ticket with which no call will wait.</summary>
-    public void Drop(RpcEndpoint server, long ticket) => SingleTicketLink.Drop(subchannels, server, ticket);
+    /// <summary>Gives up a ticket with which no call will wait. It doesn't wait for the answer.</summary>
+    public void Drop(RpcEndpoint server, long ticket) => _ = BackgroundTasks.RunDetached(() => DropAsync(server, ticket));
+
+    private async Task DropAsync(RpcEndpoint server, long ticket)
+    {
+        try
+        {
+            using var lease = subchannels.Use(server);
+            var subchannel = lease.Subchannel;
+            var deadline = CallDeadline.After(DropTimeout, subchannel.Time);
+            var setup = new CallSetup(new SubchannelInvoker(subchannel), deadline, Metadata: null, Received: null);
+            await subchannel.InvokeUnaryAsync(SlotTickets.Drop, ticket, setup, DropTimeout, default).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RpcFaultException or ObjectDisposedException)
+        {
+            // The ticket expires.
+        }
+    }
 
     private bool WaitsAt(LineDriver driver, RpcEndpoint server)
     {

@@ -87,20 +87,37 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         var connection = await limit.ConnectAsync(transport, connectOptions).ConfigureAwait(false);
         _isAccepted = true;
         var started = await ClientConnection.StartAsync(connection, options, time, logger, limit.Token).ConfigureAwait(false);
-        if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
+        if (FindRefusal(started.Peer) is not { } refusal)
         {
             return await AvoidTranslationAsync(started, connectOptions, limit.Token).ConfigureAwait(false);
         }
 
         // Other servers take the calls, so no caller may ever see this fault.
-        var refusal = Faults.Unreachable($"Cannot connect to {options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
         if (refusal.Message != LastFailure?.Message)
         {
-            LogStranger(logger, refusal.Message);
+            LogRefusal(logger, refusal.Message);
         }
 
         await started.CloseAsync(refusal.Message).ConfigureAwait(false);
         throw refusal;
+    }
+
+    /// <summary>Returns why this client doesn't call a server; null if it does.</summary>
+    private RpcFaultException? FindRefusal(PeerSettings server)
+    {
+        if (options.Resolved?.Expected?.FindMismatch(server.Member) is { } mismatch)
+        {
+            return Faults.Unreachable($"Cannot connect to {options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
+        }
+
+        var isAgent = options.Resolved?.Route is not (null or WebSocketEndPoint);
+        if (!OldPeers.Includes(server, isInCluster: isAgent || options.Resolved?.Expected is not null))
+        {
+            return null;
+        }
+
+        var cause = new TransportException(TransportError.ApplicationProtocolMismatch, OldPeers.Describe("the server"));
+        return Faults.Unreachable($"Cannot connect to {options.EndPoint}: {cause.Message}.", cause);
     }
 
     /// <summary>Changes to TCP if QUIC has come through a load balancer. If TCP fails, QUIC is better than nothing.</summary>
@@ -153,6 +170,6 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         DefaultStreamErrorCode = RpcErrorCode.Cancelled,
     };
 
-    [LoggerMessage(1007, LogLevel.Warning, "A server isn't the expected member, so it gets no calls. {Reason}")]
-    private static partial void LogStranger(ILogger logger, string reason);
+    [LoggerMessage(1007, LogLevel.Warning, "A server isn't the expected member, or is too old, so it gets no calls. {Reason}")]
+    private static partial void LogRefusal(ILogger logger, string reason);
 }

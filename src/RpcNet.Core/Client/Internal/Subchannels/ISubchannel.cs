@@ -28,7 +28,7 @@ internal interface ISubchannel : IAttemptTarget
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 
-    /// <summary>Null without a connection, and for a server before RpcNet 0.5.</summary>
+    /// <summary>Null without a connection, and if the server's SETTINGS say nothing about slots.</summary>
     SlotSettings? Slots => null;
 
     TimeProvider Time => TimeProvider.System;

@@ -226,8 +226,8 @@ internal sealed partial class StreamOverflow(
 
         if (_additional.Exists(static a => a is { Ready: { Peer.SpareCalls: null }, Available: null }))
         {
-            return $"a server older than 0.6 gets only {SpareCalls.Unstated} further calls. "
-                + "Update it, or raise the client's Connections";
+            return $"the server doesn't say how much room it has, so it gets only {SpareCalls.Unstated} further calls. "
+                + "Raise the client's Connections";
         }
 
         if (_additional.Exists(a => a.Available is { Streams.HasRoom: true } ready && !CanMove(full, ready.Streams, method, setup)))

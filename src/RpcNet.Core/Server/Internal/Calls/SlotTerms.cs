@@ -8,17 +8,14 @@ namespace RpcNet.Server.Internal;
 /// <param name="Age">How long the call had waited or run elsewhere before it came here.</param>
 /// <param name="Caller">Null unless the method is limited, and the client can use a pass.</param>
 /// <param name="Mode">Null unless the client keeps its waiting calls in a line, and takes offers for them.</param>
-/// <param name="TakesTicket">
-/// Whether the call could take a slot of another server, so that even a client of RpcNet 0.4 takes a ticket.
-/// </param>
-internal readonly record struct SlotTerms(long Ticket, TimeSpan Age, CallerTerms? Caller, SlotMode? Mode, bool TakesTicket)
+/// <param name="WaitsAnywhere">Whether the call could take a slot of another server.</param>
+internal readonly record struct SlotTerms(long Ticket, TimeSpan Age, CallerTerms? Caller, SlotMode? Mode, bool WaitsAnywhere)
 {
     public static SlotTerms Read(in FrameExtension extension, FrameFlags flags)
     {
-        var takesTicket = flags.HasFlag(FrameFlags.TakesTicket);
         if (extension.Slot is not [var mode, var age, ..])
         {
-            return new SlotTerms(extension.Ticket, TimeSpan.Zero, Caller: null, Mode: null, takesTicket);
+            return new SlotTerms(extension.Ticket, TimeSpan.Zero, Caller: null, Mode: null, WaitsAnywhere: false);
         }
 
         return new SlotTerms(
@@ -26,6 +23,6 @@ internal readonly record struct SlotTerms(long Ticket, TimeSpan Age, CallerTerms
             SlotMessage.ToTime(age),
             CallerTerms.Read(extension.Slot.AsSpan(2)),
             (SlotMode)Math.Clamp(mode, int.MinValue, int.MaxValue),
-            takesTicket);
+            flags.HasFlag(FrameFlags.TakesTicket));
     }
 }

@@ -176,8 +176,7 @@ internal sealed class SlotGate
     }
 
     /// <summary>Whether the call can be answered with a ticket. An input can be sent only once.</summary>
-    private static bool CanWaitAtClient(IncomingCall call) =>
-        call.SlotTerms is { TakesTicket: true } or { Mode: not null } && !call.HasSentInput;
+    private static bool CanWaitAtClient(IncomingCall call) => call.SlotTerms.Mode is not null && !call.HasSentInput;
 
     private static string Describe(SlotQueue queue) => $"{queue.Name} is busy (slots: {queue.Slots}, queue: {queue.MaxWaiting}).";
 
@@ -243,7 +242,7 @@ internal sealed class SlotGate
         }
 
         // A call that has no other server sends its input meanwhile, so that the slot doesn't wait for it.
-        if (call.SlotTerms is { Mode: not null, TakesTicket: false, Caller: not { MayRenew: true } })
+        if (call.SlotTerms is { Mode: not null, WaitsAnywhere: false, Caller: not { MayRenew: true } })
         {
             await call.AcceptAsync().ConfigureAwait(false);
         }
@@ -283,10 +282,7 @@ internal sealed class SlotGate
         lock (queue.Gate)
         {
             isCounted &= queue.Limits(claim);
-
-            // A client with single tickets may start the call elsewhere without telling, so those hold nothing yet.
-            var entersNow = isCounted && call.SlotTerms.Mode is not null;
-            var hasRoom = entersNow ? queue.TryEnter(claim, isCounted) : queue.CanEnter(claim, isCounted);
+            var hasRoom = isCounted ? queue.TryEnter(claim, isCounted) : queue.CanEnter(claim, isCounted);
             if (hasRoom)
             {
                 return Issue(new IssuedTicket(queue) { Claim = claim, IsCounted = isCounted }, call, SlotTickets.None);
@@ -299,14 +295,8 @@ internal sealed class SlotGate
     private RpcFaultException Issue(IssuedTicket ticket, IncomingCall call, long offer)
     {
         var id = _tickets.Issue(ticket, TicketBook.TicketLifetime);
-        var issued = new SlotTicket(id);
-        if (call.SlotTerms.Mode is not null)
-        {
-            var caller = CallerKeys.HashOf(ticket.Claim!.CallerKey);
-            issued = new SlotTicket(id, _serverId, ticket.Queue.Id, caller, offer);
-            issued = Passes.AddTo(issued, call, ticket.Queue, ticket.Claim);
-        }
-
+        var caller = CallerKeys.HashOf(ticket.Claim!.CallerKey);
+        var issued = Passes.AddTo(new SlotTicket(id, _serverId, ticket.Queue.Id, caller, offer), call, ticket.Queue, ticket.Claim);
         return SlotTickets.CreateFault($"{Describe(ticket.Queue)} The call can wait for a slot.", issued);
     }
 
@@ -323,11 +313,11 @@ internal sealed class SlotGate
         return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span, Stated = call.Admission.Cohort!.Queue };
     }
 
-    /// <summary>An outside caller waits at a gateway, and a single ticket takes a call of this server.</summary>
+    /// <summary>An outside caller waits at a gateway.</summary>
     private SlotClaim CreateTicketClaim(IncomingCall call, object caller)
     {
         var claim = CreateClaim(call, caller);
-        claim.WaitsAtOwnClient = call is { SlotTerms.Mode: not null, IsForwarded: false };
+        claim.WaitsAtOwnClient = !call.IsForwarded;
         return claim;
     }
 

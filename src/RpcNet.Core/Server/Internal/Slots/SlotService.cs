@@ -14,12 +14,10 @@ internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, Cancell
     [
         new StreamingServerMethod<long, SlotMessage, SlotMessage>(
             SlotTickets.Watch, (id, input, context, _) => WatchAsync(id, input, context.Call)),
-        new UnaryServerMethod<long, int>(
-            SlotTickets.Wait, async (id, context, _) => (int)await WaitAsync(id, context.Call).ConfigureAwait(false)),
         new UnaryServerMethod<long, int>(SlotTickets.Drop, (id, _, _) =>
         {
             tickets.Drop(id);
-            return new((int)SlotOutcome.Gone);
+            return new(0);
         }),
     ];
 
@@ -83,48 +81,6 @@ internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, Cancell
         await stop.CancelAsync().ConfigureAwait(false);
         await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         output.Complete(receiving.Exception?.InnerException);
-    }
-
-    private async Task<SlotOutcome> WaitAsync(long id, IncomingCall call)
-    {
-        if (tickets.Find(id) is not { Claim: { } claim, Queue: var queue } ticket)
-        {
-            return SlotOutcome.Gone;
-        }
-
-        SingleWait wait;
-        lock (queue.Gate)
-        {
-            if (claim.Owner is not null || tickets.Find(id) is null)
-            {
-                return SlotOutcome.Gone;
-            }
-
-            ticket.Expiry?.Dispose();
-            queue.Leave(claim);
-            wait = new SingleWait(queue, claim, ticket.IsCounted, tickets.Now);
-        }
-
-        await WaitForClientAsync(wait.Ended, call).ConfigureAwait(false);
-        lock (queue.Gate)
-        {
-            queue.Leave(claim);
-            var isValid = tickets.TryTake(ticket);
-            if (wait.Grant is not { } grant)
-            {
-                return wait.Outcome;
-            }
-
-            if (!isValid)
-            {
-                queue.Release(grant, tickets.Now);
-                return SlotOutcome.Gone;
-            }
-
-            ticket.Grant = grant;
-            tickets.Issue(ticket, TicketBook.LongestOffer);
-            return SlotOutcome.Granted;
-        }
     }
 
     /// <summary>Waits for a task, but only while the client can come for a slot. It asks again when it's back.</summary>

@@ -2,10 +2,10 @@ using RpcNet.Queues;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>The owner of a claim for one slot.</summary>
+/// <summary>The owner of the claim of one call that waits at the server.</summary>
 internal sealed class SingleWait : IClaimOwner
 {
-    private readonly TaskCompletionSource<SlotOutcome> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Enters the queue, whose gate the caller holds.</summary>
     public SingleWait(SlotQueue queue, SlotClaim claim, bool isCounted, TimeSpan now)
@@ -27,18 +27,15 @@ internal sealed class SingleWait : IClaimOwner
 
     public Task Ended => _ended.Task;
 
-    /// <summary>Gone if the wait hasn't ended.</summary>
-    public SlotOutcome Outcome => _ended.Task.IsCompleted ? _ended.Task.Result : SlotOutcome.Gone;
-
     public SlotGrant? Grant { get; private set; }
 
     public void OnGranted(SlotGrant grant, Outlook? outlook)
     {
         Grant = grant;
-        _ended.TrySetResult(SlotOutcome.Granted);
+        _ended.TrySetResult();
     }
 
-    public void OnDisplaced() => _ended.TrySetResult(SlotOutcome.QueueFull);
+    public void OnDisplaced() => _ended.TrySetResult();
 
-    public void OnRemoved() => _ended.TrySetResult(SlotOutcome.Gone);
+    public void OnRemoved() => _ended.TrySetResult();
 }

@@ -16,7 +16,7 @@ internal sealed class IssuedTicket(SlotQueue queue)
     public bool IsCounted { get; init; }
 
     /// <summary>A ticket with a grant is an offer.</summary>
-    public SlotGrant? Grant { get; set; }
+    public SlotGrant? Grant { get; init; }
 
     public ITimer? Expiry { get; set; }
 
@@ -34,7 +34,7 @@ internal sealed class TicketBook(TimeProvider time)
     /// <summary>How long a client has to begin waiting with a ticket.</summary>
     public static readonly TimeSpan TicketLifetime = TimeSpan.FromSeconds(5);
 
-    /// <summary>Clients with single tickets rely on this time.</summary>
+    /// <summary>A client that renews its credentials relies on this time.</summary>
     public static readonly TimeSpan LongestOffer = TimeSpan.FromSeconds(1);
 
     /// <summary>Covers a garbage collection or a lost packet. A call that comes later waits at the server.</summary>

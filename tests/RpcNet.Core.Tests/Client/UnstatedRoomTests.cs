@@ -8,9 +8,9 @@ using RpcNet.Transports;
 
 namespace RpcNet.Core.Tests.Client;
 
-/// <summary>A server before 0.6 doesn't say how much room it has for the calls that wait behind open streams.</summary>
+/// <summary>A server in another language may not say how much room it has for the calls that wait behind open streams.</summary>
 [Tier(Tier.CI)]
-public sealed class OldServerStreamTests
+public sealed class UnstatedRoomTests
 {
     [Fact]
     public async Task Streams_BeyondAFullConnection_GetAQuarterMoreAndThenAWarning()
@@ -33,7 +33,7 @@ public sealed class OldServerStreamTests
         await using var second = await AcceptAsync(listener);
         var count = 0;
         var counting = CountCallsAsync(second, () => count++);
-        await Eventually.True(() => count >= 256 && log.Entries.Any(static e => e.Text.Contains("older than 0.6", StringComparison.Ordinal)));
+        await Eventually.True(() => count >= 256 && log.Entries.Any(static e => e.Text.Contains("only 256 further", StringComparison.Ordinal)));
         await channel.DisposeAsync();
 
         await Assert.ThrowsAsync<TransportException>(() => counting);
