@@ -9,7 +9,7 @@ internal static class ClusterProtocol
     public static readonly SslApplicationProtocol Alpn = new("rpcnet-cluster/1");
 
     /// <summary>The lowest protocol version that this build speaks.</summary>
-    public const byte MinVersion = 1;
+    public const byte MinVersion = 2;
 
     /// <summary>The highest protocol version that this build speaks.</summary>
     public const byte MaxVersion = 2;

@@ -210,14 +210,19 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     /// <returns>The refusal, or null.</returns>
     private string? AdmitCaller(HubClient client, BinaryReader request)
     {
-        var refusal = RefuseCaller(client.Connection) ?? RefuseOtherCluster(request);
+        var refusal = RefuseCaller(client.Connection) ?? RefuseOtherCluster(request) ?? RefuseOldCaller(request);
         if (refusal is not null)
         {
             return Note(client.Connection.RemoteEndPoint, refusal);
         }
 
-        client.FollowsStates = Link.HasMore(request) && request.ReadBoolean();
         return RefuseOtherNode(request);
+    }
+
+    private static string? RefuseOldCaller(BinaryReader request)
+    {
+        var followsStates = Link.HasMore(request) && request.ReadBoolean();
+        return followsStates ? null : OldPeers.Describe("the caller");
     }
 
     /// <summary>
@@ -234,7 +239,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     /// <summary>Clusters can share a certificate, and this process may have the address that another cluster's hub had.</summary>
     private string? RefuseOtherCluster(BinaryReader request)
     {
-        var expected = Link.HasMore(request) ? request.ReadString() : "";
+        var expected = request.ReadString();
         return expected == "" || expected == cluster.Local.ClusterName ? null : "this member belongs to another cluster";
     }
 

@@ -46,10 +46,10 @@ internal sealed class AgentList(int maxAgents)
     }
 
     /// <summary>Sends all agents, and then each change. The end of the stream tells the caller to start again.</summary>
-    public async Task SendAsync(Link link, bool followsStates, Task renew, CancellationToken cancellationToken)
+    public async Task SendAsync(Link link, Task renew, CancellationToken cancellationToken)
     {
         var changes = Channel.CreateBounded<Change>((2 * Math.Max(maxAgents, Count)) + 1024);
-        var watcher = new Watcher(changes, followsStates);
+        var watcher = new Watcher(changes);
         lock (_gate)
         {
             foreach (var agent in _present.Values)
@@ -81,7 +81,7 @@ internal sealed class AgentList(int maxAgents)
         }
     }
 
-    private sealed class Watcher(ChannelWriter<Change> changes, bool followsStates)
+    private sealed class Watcher(ChannelWriter<Change> changes)
     {
         public void Tell(Change change)
         {
@@ -95,13 +95,9 @@ internal sealed class AgentList(int maxAgents)
         public void TellState(HeldAgent agent, PeerState before)
         {
             var state = agent.Status.State;
-            if (followsStates && state != before)
+            if (state != before)
             {
                 Tell(new Change(AgentNotice.State, agent.Handle, Record: null, state));
-            }
-            else if ((state == PeerState.Silent) != (before == PeerState.Silent))
-            {
-                Tell(new Change(state == PeerState.Silent ? AgentNotice.Absent : AgentNotice.Present, agent.Handle, agent.Record));
             }
         }
     }
@@ -117,7 +113,7 @@ internal sealed class AgentList(int maxAgents)
                 Record!.Write(writer);
                 writer.Write(Record.Address.ToString());
                 writer.Write(Record.Since.ToUnixTimeMilliseconds());
-                Record.Certificate?.Write(writer);
+                Record.Certificate!.Write(writer);
             }
             else if (Notice == AgentNotice.State)
             {

@@ -36,7 +36,7 @@ internal enum AgentNotice : byte
     /// <summary>To an agent: it should make a new connection.</summary>
     Move = 5,
 
-    /// <summary>To a caller that has asked for it: the agent has fallen silent, or answers again.</summary>
+    /// <summary>To a caller: the agent has fallen silent, or answers again.</summary>
     State = 6,
 }
 

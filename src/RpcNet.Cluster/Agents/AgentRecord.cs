@@ -25,7 +25,7 @@ internal sealed record AgentRecord(string Name, int Process, int Sequence, IRead
     /// <summary>When the hub accepted the connection.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>Null if the hub is older than 0.5.</summary>
+    /// <summary>Null until a hub has accepted the agent.</summary>
     public CertificateTerm? Certificate { get; init; }
 
     /// <summary>Such a word means the same wherever it stands in a tag expression.</summary>

@@ -23,12 +23,6 @@ internal sealed class HubClient(ITransportConnection connection, TimeSpan pauseT
     /// <summary>Null unless the client is an accepted agent.</summary>
     public HeldAgent? Agent { get; set; }
 
-    /// <summary>Whether a caller understands <see cref="AgentNotice.State"/>. Those of version 0.4 don't.</summary>
-    public bool FollowsStates { get; set; }
-
-    /// <summary>Whether a caller's tunnels end when their agent falls silent, because it has no other way to move its calls.</summary>
-    public bool LosesSilentAgents => !FollowsStates && pauseTimeout != Timeout.InfiniteTimeSpan;
-
     /// <summary>Asks a caller to make a new connection.</summary>
     public TaskCompletionSource Renew { get; } = new();
 

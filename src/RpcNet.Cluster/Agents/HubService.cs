@@ -48,18 +48,18 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
     {
         if (client.Request == HubRequest.Watch)
         {
-            client.Run(agents.SendAsync(client.Control, client.FollowsStates, client.Renew.Task, ended));
+            client.Run(agents.SendAsync(client.Control, client.Renew.Task, ended));
         }
 
         var stream = await client.NextStream.WaitAsync(ended).ConfigureAwait(false);
         while (true)
         {
-            client.Run(RelayAsync(stream, client.LosesSilentAgents, ended));
+            client.Run(RelayAsync(stream, ended));
             stream = await client.Connection.AcceptStreamAsync(ended).ConfigureAwait(false);
         }
     }
 
-    private async Task RelayAsync(ITransportStream caller, bool endsAtSilence, CancellationToken ended)
+    private async Task RelayAsync(ITransportStream caller, CancellationToken ended)
     {
         await using var closing = caller.ConfigureAwait(false);
         using var limit = new Deadline(AgentProtocol.AnswerTimeout, time, ended);
@@ -74,25 +74,11 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
         var stream = await agent.OpenAsync(limit.Token).ConfigureAwait(false);
         try
         {
-            var relaying = Relay.RunAsync(caller, stream, memory);
-            if (endsAtSilence && await FallsSilentAsync(agent, relaying).ConfigureAwait(false))
-            {
-                caller.AbortWrite(0);
-            }
-
-            await relaying.ConfigureAwait(false);
+            await Relay.RunAsync(caller, stream, memory).ConfigureAwait(false);
         }
         finally
         {
             agent.Release(stream);
         }
-    }
-
-    private static async Task<bool> FallsSilentAsync(HeldAgent agent, Task relaying)
-    {
-        using var decided = new CancellationTokenSource();
-        var first = await Task.WhenAny(relaying, agent.Status.WhenSilentAsync(decided.Token)).ConfigureAwait(false);
-        await decided.CancelAsync().ConfigureAwait(false);
-        return first != relaying;
     }
 }

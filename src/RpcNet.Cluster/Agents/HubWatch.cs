@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using RpcNet.Cluster.Links;
+using RpcNet.Framing;
 using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -69,7 +70,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
                     {
                         Address = IPEndPoint.Parse(fields.ReadString()),
                         Since = DateTimeOffset.FromUnixTimeMilliseconds(fields.ReadInt64()),
-                        Certificate = Link.HasMore(fields) ? CertificateTerm.Read(fields) : null,
+                        Certificate = Link.HasMore(fields) ? CertificateTerm.Read(fields) : throw new IOException(OldPeers.Describe("the hub")),
                     };
                     var status = new PeerStatus();
                     route = new AgentRoute(hub.Id, record, status, (outdated, token) => OpenAsync(handle, status, outdated, token));
@@ -160,7 +161,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
             writer.Write((byte)request);
             writer.Write(hub.Cluster ?? "");
 
-            // See HubClient.FollowsStates.
+            // Says that this caller understands AgentNotice.State.
             writer.Write(true);
 
             // A process outside the cluster never learns of a successor, so it takes the hub that now has the address.

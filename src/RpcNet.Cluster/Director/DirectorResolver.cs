@@ -142,7 +142,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
     private void CheckCluster(int director, string? cluster, Func<string, bool> isConnected)
     {
         var former = _clusters[director];
-        if (former is not null && cluster is not null && cluster != former && StillRuns(former))
+        if (former is not null && cluster != former && StillRuns(former))
         {
             var message = RpcText.ToPrintable(
                 $"The director at {_directors[director]} now belongs to the cluster '{cluster}', not to '{former}'.");
@@ -154,7 +154,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
             throw new RpcFaultException(RpcStatusCode.Unavailable, message);
         }
 
-        _clusters[director] = cluster ?? former;
+        _clusters[director] = cluster;
 
         bool StillRuns(string name) => _known.All.Any(w => w.Expected?.Cluster == name && isConnected(w.Id))
             || _followed?.Watches.Exists(w => w.View?.Cluster == name) == true;

@@ -41,7 +41,7 @@ internal sealed record DirectorView
     [Key(0)]
     public List<DirectorWorker> Workers { get; init; } = [];
 
-    /// <summary>The name of the director's cluster; null from a director of 0.3 or older.</summary>
+    /// <summary>The name of the director's cluster.</summary>
     [Key(1)]
     public string? Cluster { get; init; }
 }

@@ -38,7 +38,7 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
         }
     }
 
-    /// <summary>Whether a frame has further fields. Those of 0.3 end sooner.</summary>
+    /// <summary>Whether a frame has further fields.</summary>
     public static bool HasMore(BinaryReader fields) => fields.BaseStream.Position < fields.BaseStream.Length;
 
     /// <summary>Reads a frame, or returns null at the end of the stream.</summary>

@@ -63,13 +63,9 @@ internal sealed class MemberLinks : IAsyncDisposable
         void WriteRequest(BinaryWriter writer)
         {
             writer.Write((byte)kind);
-            writer.Write(member.NamesItself ? FullNameOf(member) : member.Id.Value);
-            if (member.NamesItself)
-            {
-                writer.Write(Node.Local.Id.Value);
-                writer.Write(Node.Local.Generation);
-            }
-
+            writer.Write(FullNameOf(member));
+            writer.Write(Node.Local.Id.Value);
+            writer.Write(Node.Local.Generation);
             request(writer);
         }
     }
@@ -79,7 +75,7 @@ internal sealed class MemberLinks : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
-    /// <summary>No id has a space, so a process of 0.3 never takes this for its own.</summary>
+    /// <summary>An id alone says little, because it's often the address.</summary>
     private string FullNameOf(ClusterMember member) => $"{member.Id} {Node.ClusterName}";
 
     private async Task ServeAsync(
@@ -92,20 +88,16 @@ internal sealed class MemberLinks : IAsyncDisposable
         {
             using var request = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
             var kind = (LinkKind)request.ReadByte();
-            var addressee = request.ReadString();
-            if (addressee == FullNameOf(Node.Local))
-            {
-                var id = NodeId.TryParse(request.ReadString(), provider: null, out var parsed) ? parsed : throw new FormatException();
-                shared = sender.Check(id) is { } complaint
-                    ? throw new InvalidDataException(complaint)
-                    : _pool.Share(transport, new NodeIdentity(id, request.ReadUInt64()), kind);
-            }
-            else if (addressee != Node.Local.Id.Value || !HasOlderMember())
+            if (request.ReadString() != FullNameOf(Node.Local))
             {
                 // A process that has taken over a member's address doesn't answer for it.
                 return;
             }
 
+            var id = NodeId.TryParse(request.ReadString(), provider: null, out var parsed) ? parsed : throw new FormatException();
+            shared = sender.Check(id) is { } complaint
+                ? throw new InvalidDataException(complaint)
+                : _pool.Share(transport, new NodeIdentity(id, request.ReadUInt64()), kind);
             var serving = _handlers.GetValueOrDefault(kind)?.Invoke(link, request, cancellationToken);
             await (serving ?? link.EndAsync(cancellationToken).AsTask()).ConfigureAwait(false);
         }
@@ -118,7 +110,4 @@ internal sealed class MemberLinks : IAsyncDisposable
             shared?.Leave();
         }
     }
-
-    /// <summary>Whether a link that names no cluster can be from this one. An id alone says little, as it's often the address.</summary>
-    private bool HasOlderMember() => Node.Members.Concat(Node.FailedMembers).Any(static m => m.ServesLinks && !m.NamesItself);
 }

@@ -40,10 +40,7 @@ public sealed record ClusterMember
     /// <summary>The name to display: the tag <see cref="LabelTag"/> if the node has one, otherwise its id.</summary>
     public string Name => Tags.TryGetValue(LabelTag, out var label) ? label : Id.Value;
 
-    /// <summary>Whether the node takes the streams of topics and leases. Those of 0.1 and 0.2 don't.</summary>
-    internal bool ServesLinks { get; init; }
-
-    /// <summary>Whether the node says who it is, in SETTINGS and on links. Those of 0.3 and those without a host don't.</summary>
+    /// <summary>Whether the node says who it is in SETTINGS, and serves links. A node without a host doesn't.</summary>
     internal bool NamesItself { get; init; }
 
     internal bool AcceptsAgents { get; init; }

@@ -180,7 +180,6 @@ internal sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             Address = e.Record?.Address ?? new IPEndPoint(IPAddress.None, 0),
             Tags = e.Record?.Tags ?? FrozenDictionary<string, string>.Empty,
             State = e.State,
-            ServesLinks = e.Record?.KnowsVotes == true,
             NamesItself = e.Record?.Flags.HasFlag(RecordFlags.NamesItself) == true,
         })
         .ToList()) ?? [];

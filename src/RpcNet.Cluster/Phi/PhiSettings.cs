@@ -18,9 +18,6 @@ internal sealed class PhiSettings
     /// <summary>Added to the mean: how long a heartbeat may be missing (lost messages, a garbage collection) before φ rises.</summary>
     public TimeSpan AcceptablePause { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The interval of the messages that members of protocol version 1 expect.</summary>
-    public TimeSpan FormerInterval { get; set; } = TimeSpan.FromSeconds(1);
-
     /// <summary>
     /// How many members judge a node's heartbeats: those next to it on the ring of hashed ids, half of them on each side. Most of them together can have
     /// it declared failed, so that 6 withstand three that lie.

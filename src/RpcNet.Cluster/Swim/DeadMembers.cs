@@ -24,8 +24,7 @@ internal sealed class DeadMembers(
     public void OnMessage(TimeSpan now, MemberEntry sender, SwimMessage message)
     {
         // The answers to a ping and to a join say it anyway.
-        if (message.Kind is MessageKind.Ping or MessageKind.Join
-            || message is { Kind: MessageKind.Heartbeat, ReplyTo: not null }
+        if (message.Kind is MessageKind.Ping or MessageKind.Heartbeat or MessageKind.Join
             || sender.Record is null
             || node.Phase != NodePhase.Running
             || (_notified.TryGetValue(sender.Id, out var last) && now - last < NoticeInterval))

@@ -11,17 +11,12 @@ namespace RpcNet.Cluster.Swim;
 /// </remarks>
 internal sealed class Heartbeats(LocalNode node)
 {
-    /// <summary>To how many members a node of protocol version 1 sends its heartbeats.</summary>
-    private const int FormerMonitors = 6;
-
     private readonly HeartbeatMonitor _monitor = new(node.Settings.Phi);
     private readonly List<MemberEntry> _following = [];
     private readonly List<MemberEntry> _preceding = [];
     private readonly List<MemberEntry> _monitored = [];
-    private readonly List<MemberEntry> _former = [];
     private readonly List<MemberEntry> _nearest = [];
     private long _ringVersion = -1;
-    private uint _sequence;
 
     /// <summary>The members whose heartbeats this node judges.</summary>
     public List<MemberEntry> Monitored
@@ -42,13 +37,9 @@ internal sealed class Heartbeats(LocalNode node)
     private int OnEachSide => node.Settings.Phi.Monitors / 2;
 
     /// <summary>The next member to probe, or null when there is none.</summary>
-    public MemberEntry? NextTarget(TimeSpan now)
+    public MemberEntry? NextTarget()
     {
         RefreshRing();
-        if (_former.Count > 0 && node.Timers[PeriodicTask.Heartbeat] == TimeSpan.MaxValue)
-        {
-            node.Timers[PeriodicTask.Heartbeat] = now;
-        }
 
         // All nodes probe at the same distance in the same period, so each member is probed once in it.
         var period = node.TimeOfDay(node.Timers[PeriodicTask.Probe]) * TimeSpan.TicksPerMillisecond / (ulong)node.Settings.ProbeInterval.Ticks;
@@ -62,23 +53,6 @@ internal sealed class Heartbeats(LocalNode node)
         node.Members.Nearest(place, forwards: true, OnEachSide, into, subject);
         node.Members.Nearest(place, forwards: false, OnEachSide, _nearest, subject);
         into.AddRange(_nearest.Except(into));
-    }
-
-    /// <summary>Sends the messages that members of protocol version 1 expect, which are nothing but heartbeats.</summary>
-    public void SendToFormer(TimeSpan now)
-    {
-        RefreshRing();
-        if (_former.Count == 0 || !node.Settings.Phi.Enabled)
-        {
-            node.Timers[PeriodicTask.Heartbeat] = TimeSpan.MaxValue;
-            return;
-        }
-
-        node.Timers.Repeat(PeriodicTask.Heartbeat, node.Settings.Phi.FormerInterval, now);
-        if (node.IsActive)
-        {
-            node.SendToAll(_former, MessageKind.Heartbeat, ++_sequence);
-        }
     }
 
     /// <summary>A member has probed the local node in its turn, or has answered such a probe.</summary>
@@ -114,10 +88,7 @@ internal sealed class Heartbeats(LocalNode node)
         }
 
         _ringVersion = node.Members.Version;
-        node.Members.Nearest(node.Record.RingHash, forwards: true, FormerMonitors, _former);
-        _following.Clear();
-        _following.AddRange(_former.Take(OnEachSide));
-        _former.RemoveAll(static m => m.Record!.MaxVersion >= 2);
+        node.Members.Nearest(node.Record.RingHash, forwards: true, OnEachSide, _following);
         node.Members.Nearest(node.Record.RingHash, forwards: false, OnEachSide, _preceding);
         _monitored.Clear();
         _monitored.AddRange(_following.Union(_preceding));

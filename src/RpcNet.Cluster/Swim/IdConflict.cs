@@ -225,7 +225,7 @@ internal sealed class IdConflict(LocalNode node, Dissemination dissemination, St
     {
         var members = new List<MemberEntry>();
         node.Members.PickLive(MaxAnnouncements, members);
-        foreach (var member in members.Where(static m => m.Record!.KnowsVotes))
+        foreach (var member in members)
         {
             node.Send(member.Record!.Address, MessageKind.Gossip, target: member.Identity, updates: [MemberUpdate.Alive(node.Record)]);
         }

@@ -93,19 +93,6 @@ internal sealed class Joining(
             return;
         }
 
-        foreach (var update in message.Updates)
-        {
-            if (update.Record is { } record && !record.SpeaksWith(ClusterProtocol.MinVersion, ClusterProtocol.MaxVersion))
-            {
-                node.Send(
-                    joiner,
-                    MessageKind.Reject,
-                    replyTo: true,
-                    text: $"protocol versions {record.MinVersion} to {record.MaxVersion} and {ClusterProtocol.MinVersion} to {ClusterProtocol.MaxVersion} do not overlap");
-                return;
-            }
-        }
-
         // A process with the local node's id finds that out from the table, and gives way.
         if (message.From.Id != node.Id)
         {

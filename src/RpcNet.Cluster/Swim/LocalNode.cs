@@ -213,9 +213,9 @@ internal sealed class LocalNode
         });
 
     /// <summary>Sends one message without updates to several members.</summary>
-    public void SendToAll(List<MemberEntry> receivers, MessageKind kind, uint sequence = 0, NodeIdentity target = default)
+    public void SendToAll(List<MemberEntry> receivers, MessageKind kind, NodeIdentity target)
     {
-        var message = new SwimMessage { Kind = kind, Cluster = ClusterHash, From = Record.Identity, Sequence = sequence, Target = target };
+        var message = new SwimMessage { Kind = kind, Cluster = ClusterHash, From = Record.Identity, Target = target };
         foreach (var receiver in receivers)
         {
             Effects.Send(receiver.Record!.Address, message);

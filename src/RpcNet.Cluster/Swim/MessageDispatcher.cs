@@ -29,6 +29,17 @@ internal sealed class MessageDispatcher(SwimModules modules)
             return;
         }
 
+        if (FindRefusal(message) is { } refusal)
+        {
+            if (message is { Kind: MessageKind.Join, ReplyTo: { } joiner })
+            {
+                _node.Send(joiner, MessageKind.Reject, replyTo: true, text: refusal);
+            }
+
+            _node.Effects.Refused(message.ReplyTo, refusal);
+            return;
+        }
+
         NoteSender(now, message);
 
         // A stranger's updates count only when they're meant for this node: a member of another cluster may have used this
@@ -40,6 +51,20 @@ internal sealed class MessageDispatcher(SwimModules modules)
         }
 
         Dispatch(now, message, isMeant);
+    }
+
+    /// <summary>Looks at the sender's own record, which a join and its answer contain.</summary>
+    private static string? FindRefusal(SwimMessage message)
+    {
+        foreach (var update in message.Updates)
+        {
+            if (update.Subject == message.From && update.Record is { } record)
+            {
+                return record.FindRefusal();
+            }
+        }
+
+        return null;
     }
 
     private void Dispatch(TimeSpan now, SwimMessage message, bool isMeant)

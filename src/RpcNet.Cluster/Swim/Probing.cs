@@ -35,7 +35,7 @@ internal sealed class Probing(
     {
         // The interval stays the same when the node doubts its own network, since the others expect its heartbeats.
         node.Timers.Repeat(PeriodicTask.Probe, node.Settings.ProbeInterval, now);
-        if (node.IsActive && heartbeats.NextTarget(now) is { } target)
+        if (node.IsActive && heartbeats.NextTarget() is { } target)
         {
             Start(now, target, inTurn: true);
         }
@@ -283,7 +283,7 @@ internal sealed class Probing(
         node.Timers.Add(probe.End, TimerKind.ProbeEnd, probe);
         node.Send(
             target.Record!.Address,
-            probe.IsInTurn && target.Record.MaxVersion >= 2 ? MessageKind.Heartbeat : MessageKind.Ping,
+            probe.IsInTurn ? MessageKind.Heartbeat : MessageKind.Ping,
             probe.Sequence,
             target.Identity,
             replyTo: true,

@@ -125,6 +125,14 @@ internal sealed class ReceivedUpdates(
     public void ApplyAlive(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source)
     {
         var record = update.Record!;
+        if (record.FindRefusal() is { } refusal)
+        {
+            // Another member has let this node in.
+            node.Statistics.MembersIgnored++;
+            node.Effects.Refused(record.Address, refusal);
+            return;
+        }
+
         var isOwnWord = source == record.Identity;
         if (isOwnWord)
         {
@@ -138,7 +146,7 @@ internal sealed class ReceivedUpdates(
 
         if (entry is null)
         {
-            if (node.LiveCount + 1 > node.Settings.MaxMembers || !record.SpeaksWith(ClusterProtocol.MinVersion, ClusterProtocol.MaxVersion))
+            if (node.LiveCount + 1 > node.Settings.MaxMembers)
             {
                 node.Statistics.MembersIgnored++;
                 return;

@@ -59,12 +59,8 @@ internal sealed class Retirement(
         // No majority has seen these newcomers. A vote would make them known, and count against everybody until the second step.
         lost.RemoveAll(e => !acceptance.MayBeAccepted(e.Id) && !watched.Contains(e.Id));
 
-        // Members of earlier releases would go on counting in their own way.
-        lost.RemoveAll(static e => e.Record is not { KnowsVotes: true });
-        if (lost.Count == 0 || !node.Members.LiveRecords().All(static r => r.KnowsVotes))
-        {
-            return;
-        }
+        // Without its record, nothing says that a member has taken part in the votes.
+        lost.RemoveAll(static e => e.Record is null);
 
         // All nodes go by the ids, so that they agree on who has been replaced.
         var replacements = voters - _size;

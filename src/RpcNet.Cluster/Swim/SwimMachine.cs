@@ -121,11 +121,6 @@ internal sealed class SwimMachine
             JudgeHeartbeats(now);
         }
 
-        if (timers.IsDue(PeriodicTask.Heartbeat, now))
-        {
-            _modules.Heartbeats.SendToFormer(now);
-        }
-
         if (timers.IsDue(PeriodicTask.PushPull, now))
         {
             _modules.PushPull.SyncPeriodically(now);

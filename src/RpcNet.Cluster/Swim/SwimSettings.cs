@@ -112,7 +112,7 @@ internal sealed class SwimSettings
             PushPullInterval = TimeSpan.FromSeconds(5),
             ReconnectInterval = TimeSpan.FromSeconds(1),
             SeedRetryInterval = TimeSpan.FromSeconds(1),
-            Phi = { FormerInterval = TimeSpan.FromMilliseconds(500), AcceptablePause = TimeSpan.FromSeconds(1.5) },
+            Phi = { AcceptablePause = TimeSpan.FromSeconds(1.5) },
             Partition =
             {
                 SettleTime = TimeSpan.FromSeconds(1.5),
@@ -135,7 +135,6 @@ internal sealed class SwimSettings
             LeaveTimeout = TimeSpan.FromSeconds(10),
             Phi =
             {
-                FormerInterval = TimeSpan.FromSeconds(2),
                 AcceptablePause = TimeSpan.FromSeconds(15),
                 MinStandardDeviation = TimeSpan.FromMilliseconds(500),
             },

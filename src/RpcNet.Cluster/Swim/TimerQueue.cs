@@ -24,7 +24,6 @@ internal enum TimerKind : byte
 internal enum PeriodicTask : byte
 {
     Probe,
-    Heartbeat,
     PushPull,
     Reconnect,
     Seeds,

@@ -38,7 +38,7 @@ internal sealed class VoteExchange(LocalNode node, Votes votes, TableRows rows, 
     {
         if (node.Settings.Partition.Quorum == QuorumRule.Majority
             && node.Members.TryGet(message.From.Id, out var sender)
-            && sender.Record is { KnowsVotes: true }
+            && sender.Record is not null
             && message.Sequence != Hash)
         {
             rows.SendVotes(message.ReplyTo!, message.From, votes.Members, Request);

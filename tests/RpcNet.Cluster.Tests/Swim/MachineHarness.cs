@@ -44,7 +44,7 @@ internal sealed class MachineHarness : ISwimEffects
     public static IPEndPoint Address(int host) => new(new IPAddress([10, 0, 0, (byte)host]), 7000);
 
     public static MemberRecord Peer(string id, int host, ulong generation = 1, ulong incarnation = 1, params (string Key, string Value)[] tags) =>
-        new(new NodeId(id), generation, incarnation, Address(host), tags.ToFrozenDictionary(t => t.Key, t => t.Value, StringComparer.Ordinal));
+        new(new NodeId(id), generation, incarnation, Address(host), tags.ToFrozenDictionary(t => t.Key, t => t.Value, StringComparer.Ordinal), RecordFlags.Votes);
 
     public void Send(IPEndPoint to, SwimMessage message) => Sent.Add((to, message, Now));
 

@@ -260,6 +260,60 @@ public class MembershipRulesTests
         Assert.Equal(1, h.Machine.LiveCount);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Join_OfAnOldNode_IsRejectedWithAdvice(byte maxVersion)
+    {
+        var h = new MachineHarness().Start();
+        var old = new MemberRecord(A.Id, 1, 1, A.Address, A.Tags, RecordFlags.None, minVersion: 1, maxVersion);
+
+        h.Receive(old, MessageKind.Join, text: "rpcnet", updates: MemberUpdate.Alive(old));
+
+        var refusal = Assert.Single(h.Refusals);
+        Assert.Contains($"the node '{A.Id}' runs a version of RpcNet before 0.6. Upgrade", refusal, StringComparison.Ordinal);
+        Assert.Equal(refusal, h.LastSent(MessageKind.Reject).Text);
+        Assert.Empty(h.SentOf(MessageKind.JoinReply));
+        Assert.Equal(1, h.Machine.LiveCount);
+    }
+
+    [Fact]
+    public void JoinReply_OfAnOldSeed_IsNoAnswer()
+    {
+        var h = new MachineHarness().Start();
+        var old = new MemberRecord(A.Id, 1, 1, A.Address, A.Tags, RecordFlags.None, minVersion: 1);
+
+        h.Receive(old, MessageKind.JoinReply, updates: MemberUpdate.Alive(old));
+
+        Assert.Contains("before 0.6", Assert.Single(h.Refusals), StringComparison.Ordinal);
+        Assert.DoesNotContain(h.Events, static e => e.Kind == SwimEventKind.SeedAnswered);
+    }
+
+    [Fact]
+    public void OldNode_ThatAnotherMemberHasLetIn_IsRefused()
+    {
+        var h = new MachineHarness().Start(A);
+        var old = new MemberRecord(new NodeId("old"), 1, 1, Address(9), A.Tags, RecordFlags.None, minVersion: 1);
+
+        h.Receive(A, MessageKind.Gossip, updates: MemberUpdate.Alive(old));
+
+        Assert.Contains("the node 'old' runs", Assert.Single(h.Refusals), StringComparison.Ordinal);
+        Assert.Equal(2, h.Machine.LiveCount);
+    }
+
+    /// <summary>The record of a node of 0.6 without a host, which has the fewest flags.</summary>
+    [Fact]
+    public void Join_OfANodeThatAlsoSpeaksVersion1_IsAccepted()
+    {
+        var h = new MachineHarness().Start();
+        var joiner = new MemberRecord(A.Id, 1, 1, A.Address, A.Tags, RecordFlags.Votes, minVersion: 1, maxVersion: 2);
+
+        h.Receive(joiner, MessageKind.Join, text: "rpcnet", updates: MemberUpdate.Alive(joiner));
+
+        Assert.Empty(h.Refusals);
+        Assert.Equal(2, h.Machine.LiveCount);
+    }
+
     [Fact]
     public void Join_IsAnsweredWithTheTable()
     {

@@ -48,20 +48,6 @@ public class ProbeTests
     }
 
     [Fact]
-    public void MemberOfVersion1_IsPingedAndGetsHeartbeatsOfItsOwn()
-    {
-        var old = new MemberRecord(new NodeId("d"), 1, 1, Address(5), FrozenDictionary<string, string>.Empty, maxVersion: 1);
-        var h = new MachineHarness(static o => o.Phi.Enabled = true).Start(A, B, C, old);
-
-        h.Run(TimeSpan.FromSeconds(5));
-
-        // It follows too far behind to be probed, but it's one of the six that the earlier version chose.
-        Assert.InRange(h.SentOf(MessageKind.Heartbeat).Count(s => s.To.Equals(old.Address) && s.Message.ReplyTo is null), 4, 5);
-        Assert.All(h.Probes, p => Assert.NotEqual(old.Address, p.To));
-        Assert.DoesNotContain(h.SentOf(MessageKind.Heartbeat), static s => s.Message.ReplyTo is null && !s.To.Equals(Address(5)));
-    }
-
-    [Fact]
     public void Probe_Answered_SuspectsNobody()
     {
         var h = new MachineHarness().Start(A);

@@ -262,7 +262,7 @@ public class SuspicionTests
         h.Run(TimeSpan.FromSeconds(2));
         h.Sent.Clear();
 
-        h.Receive(A, MessageKind.Heartbeat);
+        h.Receive(A, MessageKind.Gossip);
 
         var (to, message, _) = Assert.Single(h.Sent);
         Assert.Equal(A.Address, to);

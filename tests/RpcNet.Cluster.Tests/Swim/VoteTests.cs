@@ -6,16 +6,12 @@ namespace RpcNet.Cluster.Tests.Swim;
 
 public class VoteTests
 {
-    /// <summary>A member of 0.1 or 0.2 ignores votes, so it would count in another way than the rest.</summary>
-    [Theory]
-    [InlineData(null, true)]
-    [InlineData("a", false)]
-    [InlineData("lost", false)]
-    public void LostMember_IsRetiredOnlyIfAllKnowVotes(string? ofEarlierRelease, bool isRetired)
+    [Fact]
+    public void LostMember_IsRetired()
     {
         string[] ids = ["lost", "a", "b"];
         var members = ids.Select((id, i) => new MemberRecord(
-            new NodeId(id), 1, 1, Address(i + 2), Peer(id, 0).Tags, RecordFlags.Accepted | (id == ofEarlierRelease ? RecordFlags.None : RecordFlags.Votes))).ToArray();
+            new NodeId(id), 1, 1, Address(i + 2), Peer(id, 0).Tags, RecordFlags.Accepted | RecordFlags.Votes)).ToArray();
         var h = new MachineHarness().Start(members);
 
         while (h.Now < TimeSpan.FromMinutes(4))
@@ -28,6 +24,6 @@ public class VoteTests
 
         Assert.True(h.Machine.HasQuorum);
         Assert.Equal(MemberState.Failed, h.Entry("lost").State);
-        Assert.Equal(isRetired ? VoteState.Retired : VoteState.Active, h.Machine.VoteOf(members[0].Id).State);
+        Assert.Equal(VoteState.Retired, h.Machine.VoteOf(members[0].Id).State);
     }
 }

@@ -15,7 +15,7 @@ internal static class GossipSeeds
     {
         get
         {
-            var record = new MemberRecord(A, 5, 1, Address, new Dictionary<string, string> { ["role"] = "worker" }.ToFrozenDictionary());
+            var record = new MemberRecord(A, 5, 1, Address, new Dictionary<string, string> { ["role"] = "worker" }.ToFrozenDictionary(), RecordFlags.Votes);
             MemberUpdate[] updates =
             [
                 MemberUpdate.Alive(record), MemberUpdate.Accuse(MemberState.Suspect, new NodeIdentity(B, 7), 2, A), MemberUpdate.Left(new NodeIdentity(B, 7), 3),

@@ -94,7 +94,7 @@ internal sealed class HostileMember(ClusterSimulation simulation, SimulatedNode 
         };
 
         static MemberUpdate Alive(NodeIdentity identity, ulong incarnation, IPEndPoint address) =>
-            MemberUpdate.Alive(new MemberRecord(identity.Id, identity.Generation, incarnation, address, ForgedTags, RecordFlags.Accepted));
+            MemberUpdate.Alive(new MemberRecord(identity.Id, identity.Generation, incarnation, address, ForgedTags, RecordFlags.Accepted | RecordFlags.Votes));
     }
 
     /// <summary>The highest number there is, or the highest that members read.</summary>

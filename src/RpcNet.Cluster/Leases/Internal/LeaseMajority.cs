@@ -80,7 +80,7 @@ internal sealed class LeaseMajority(ClusterNode node, LeasePromises promises, st
     private bool IsMajority(Answers granted, int further = 0)
     {
         var side = granted.Keys.ToHashSet();
-        var voters = node.Members.Where(m => m.ServesLinks && !granted.GetValueOrDefault(m.Id).Abstains).Select(static m => m.Id);
+        var voters = node.Members.Where(m => !granted.GetValueOrDefault(m.Id).Abstains).Select(static m => m.Id);
         return node.Loop.Read((machine, _) => machine.Majority.IsFormedBy(side, further))
             && Majority.IsMoreThanHalf(side, [.. voters], further);
     }

@@ -1,4 +1,3 @@
-using RpcNet.Cluster.Links;
 
 namespace RpcNet.Cluster.Leases;
 
@@ -38,7 +37,7 @@ internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, boo
     /// <summary>How many members it has seen leave within the lease's duration.</summary>
     public ushort Leaves { get; init; }
 
-    /// <summary>The highest fencing number with which the job may have run, as far as the member knows; 0 from a member of 0.3.</summary>
+    /// <summary>The highest fencing number with which the job may have run, as far as the member knows.</summary>
     public long LastRun { get; init; }
 
     /// <summary>Whether this stands for a live member that keeps no promises. It isn't on the wire.</summary>
@@ -48,7 +47,7 @@ internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, boo
         new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader))
         {
             Leaves = reader.ReadUInt16(),
-            LastRun = Link.HasMore(reader) ? reader.ReadInt64() : 0,
+            LastRun = reader.ReadInt64(),
         };
 
     public void Write(BinaryWriter writer)

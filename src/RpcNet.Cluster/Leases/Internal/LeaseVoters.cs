@@ -9,7 +9,7 @@ internal sealed class LeaseVoters
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Stands for a live member that keeps no promises, such as one of 0.2.</summary>
+    /// <summary>Stands for a live member that keeps no promises, such as a node without a host.</summary>
     private static readonly LeaseAnswer Abstention = new(IsGranted: true, IsInformed: true, IsSettled: false, default) { Abstains = true };
 
     public LeaseVoters(MemberLinks links)
@@ -56,9 +56,9 @@ internal sealed class LeaseVoters
     /// <returns>Null if the member doesn't answer within the limit.</returns>
     public async Task<LeaseAnswer?> AskAsync(ClusterMember member, LeaseRequest request, TimeSpan limit)
     {
-        if (member.IsLocal || !member.ServesLinks)
+        if (member.IsLocal)
         {
-            return member.IsLocal ? Answer(request) : member.State == MemberState.Alive ? Abstention : null;
+            return Answer(request);
         }
 
         using var timeout = new CancellationTokenSource(limit, Links.Time);

@@ -236,7 +236,6 @@ internal sealed class MembershipView : ISwimEffects
         Address = record.Address,
         Tags = record.Tags,
         State = state,
-        ServesLinks = record.KnowsVotes,
         NamesItself = record.Flags.HasFlag(RecordFlags.NamesItself),
         AcceptsAgents = record.Flags.HasFlag(RecordFlags.AcceptsAgents),
         ClusterName = _local.ClusterName,

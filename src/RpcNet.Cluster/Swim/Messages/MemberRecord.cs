@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using RpcNet.Framing;
 
 namespace RpcNet.Cluster.Swim;
 
@@ -68,8 +69,6 @@ internal sealed class MemberRecord
         ? this
         : new MemberRecord(Id, Generation, Incarnation, Address, Tags, Flags | RecordFlags.Counted, MinVersion, MaxVersion, Unknown);
 
-    public bool KnowsVotes => Flags.HasFlag(RecordFlags.Votes);
-
     /// <summary>The node's timings.</summary>
     public ClusterProfile Profile => Flags.HasFlag(RecordFlags.WanProfile) ? ClusterProfile.Wan
         : Flags.HasFlag(RecordFlags.LocalProfile) ? ClusterProfile.Local
@@ -78,7 +77,17 @@ internal sealed class MemberRecord
     public static bool HaveSameTags(FrozenDictionary<string, string> a, FrozenDictionary<string, string> b) =>
         ReferenceEquals(a, b) || (a.Count == b.Count && a.All(tag => b.Keys.Contains(tag.Key) && b[tag.Key] == tag.Value));
 
-    public bool SpeaksWith(byte min, byte max) => MinVersion <= max && min <= MaxVersion;
+    /// <summary>Returns why the node can't be a member beside the local one; null if it can.</summary>
+    public string? FindRefusal()
+    {
+        if (MinVersion > ClusterProtocol.MaxVersion)
+        {
+            return $"protocol versions {MinVersion} to {MaxVersion} and {ClusterProtocol.MinVersion} to {ClusterProtocol.MaxVersion} do not overlap";
+        }
+
+        var isOld = MaxVersion < ClusterProtocol.MinVersion || !Flags.HasFlag(RecordFlags.Votes);
+        return isOld ? OldPeers.Describe($"the node '{Id}'") : null;
+    }
 }
 
 /// <summary>The encoded fields that this protocol version doesn't know.</summary>
@@ -109,6 +118,7 @@ internal enum RecordFlags : byte
     WanProfile = 16,
 
     /// <summary>The node counts members by their <see cref="Vote"/>, and asks a member before it gives that member's id to another process.</summary>
+    /// <remarks>Every node sets it. One without it is refused.</remarks>
     Votes = 32,
 
     /// <summary>The node names itself and its cluster in its server's SETTINGS, and takes links that name both ends.</summary>

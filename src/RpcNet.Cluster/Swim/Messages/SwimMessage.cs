@@ -23,10 +23,7 @@ internal enum MessageKind : byte
     /// <summary>Updates only. Without updates, a notice that each member should have met Target.</summary>
     Gossip = 6,
 
-    /// <summary>
-    /// A Ping that's sent at a fixed interval, so that the accrual detector can count it. Between members of which one has protocol version 1, there's no
-    /// answer and no news.
-    /// </summary>
+    /// <summary>A Ping that's sent at a fixed interval, so that the accrual detector can count it.</summary>
     Heartbeat = 7,
 
     /// <summary>A new node's record and cluster name. Answered by JoinReply or Reject.</summary>

@@ -116,7 +116,7 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
     {
         writer.Write(topic.Value);
 
-        // Asks for a greeting even if the member doesn't have the topic.
+        // Without this, a member of 0.6 sends no greeting if it doesn't have the topic.
         writer.Write(true);
     }
 
@@ -125,8 +125,8 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
     private async Task<TimeSpan?> StartAsync(ClusterMember member, Link link, BinaryReader greeting, CancellationToken cancellationToken)
     {
         var (process, uptime) = (greeting.ReadInt32(), TimeSpan.FromTicks(greeting.ReadInt64()));
-        var type = Link.HasMore(greeting) ? greeting.ReadString() : null;
-        if (Link.HasMore(greeting) && greeting.ReadInt64() > links.Node.Uptime.Ticks)
+        var type = greeting.ReadString();
+        if (greeting.ReadInt64() > links.Node.Uptime.Ticks)
         {
             MetOlder?.Invoke();
         }

@@ -15,8 +15,8 @@ internal sealed class TopicName(string value, string? type)
     public ConcurrentDictionary<object, string> Clashes { get; } = new();
 
     /// <returns>What is wrong, and what to do about it; null if nothing is. All members use the same words.</returns>
-    public string? FindClash(string? otherType) =>
-        type is null || string.IsNullOrEmpty(otherType) || otherType == type ? null : RpcText.ToPrintable(
+    public string? FindClash(string otherType) =>
+        type is null || otherType == "" || otherType == type ? null : RpcText.ToPrintable(
             $"The topic {value} has two types, {string.Join(" and ", new[] { type, otherType }.Order(StringComparer.Ordinal))}; "
             + "pass a name to AddClusterTopic, the same for both if that's intended");
 }

@@ -73,11 +73,7 @@ internal sealed class TopicServer
         var name = Names.GetValueOrDefault(request.ReadString());
         if (name is null)
         {
-            // A subscriber of 0.3 would take any greeting for the topic's.
-            var declining = Link.HasMore(request) && request.ReadBoolean()
-                ? link.WriteFieldsAsync(writer => WriteGreeting(writer, name: null), isLast: true, cancellationToken)
-                : link.EndAsync(cancellationToken);
-            await declining.ConfigureAwait(false);
+            await link.WriteFieldsAsync(writer => WriteGreeting(writer, name: null), isLast: true, cancellationToken).ConfigureAwait(false);
             return;
         }
 

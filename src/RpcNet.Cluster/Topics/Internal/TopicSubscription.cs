@@ -98,16 +98,10 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
             return;
         }
 
-        // Members of 0.3 don't say how long they've been running, so the time of day in their generation must do.
         var isLate = links.Time.GetElapsedTime(_subscribed) > QuickJoin;
         feed.MetOlder = () => NoteOlder(isLate);
-        if (!member.NamesItself && !hasFailed && member.Generation < links.Node.Local.Generation)
-        {
-            NoteOlder(isLate);
-        }
-
         var gone = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = member.ServesLinks ? feed.RunAsync(member, gone.Token, cancellationToken) : Task.CompletedTask;
+        var running = member.NamesItself ? feed.RunAsync(member, gone.Token, cancellationToken) : Task.CompletedTask;
         _runs[member.Id] = new Run(member, feed, gone, running);
         if (hasFailed && _failed.TryAdd(member.Id, true) && _failed.Count > MaxFailed)
         {

@@ -51,10 +51,24 @@ public sealed class AgentTrustTests : IAsyncDisposable
             Assert.Equal((who, who == Office), (who, await RawAgent.TryAsync(raw.RegisterAsync("office-1")) == "accepted"));
             foreach (var request in new[] { HubRequest.Watch, HubRequest.Call })
             {
-                var outcome = await RawAgent.TryAsync(raw.AskAsync(writer => writer.Write((byte)request)));
+                var outcome = await RawAgent.TryAsync(raw.CallAsync(request));
                 Assert.Equal((who, who is "member office-1" or "operator office-1"), (who, outcome == "accepted"));
             }
         }
+    }
+
+    [Fact]
+    public async Task Caller_OfAnOldVersion_IsRefusedWithAdvice()
+    {
+        await _company.StartHubAsync();
+
+        var outcome = await RawAgent.TryAsync(_company.Connect("member web").AskAsync(static writer =>
+        {
+            writer.Write((byte)HubRequest.Watch);
+            writer.Write("");
+        }));
+
+        Assert.Contains("it refuses: the caller runs a version of RpcNet before 0.6. Upgrade", outcome, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -21,6 +21,14 @@ internal sealed class RawAgent(ITransport transport, IPEndPoint hub, TlsIdentity
         return connection;
     }
 
+    /// <summary>Connects as a caller outside the cluster.</summary>
+    public Task<HubConnection> CallAsync(HubRequest request) => AskAsync(writer =>
+    {
+        writer.Write((byte)request);
+        writer.Write("");
+        writer.Write(true);
+    });
+
     public Task<HubConnection> AskAsync(Action<BinaryWriter> request) => HubConnection.OpenAsync(
         transport,
         new TransportConnectOptions
