@@ -130,19 +130,6 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
     }
 
     [Fact(Timeout = 60_000)]
-    public async Task Member_OfAnOlderVersion_IsNamedAsTheReason()
-    {
-        await using var old = await ServerHost.StartAsync(static services =>
-        {
-            services.AddRpcNet().AddCluster();
-            RpcNetRegistration.Find(services)!.Server.Services[^1] =
-                static (map, _) => map.AddService<IAdminService>(new OldAdmin());
-        });
-        AssertPrints("1 member", await Tool.RunAsync("members", "--cluster", old.Address));
-        AssertFails(RpcStatusCode.Unimplemented, "older than 0.4", await Tool.RunAsync("describe", Office, "--cluster", old.Address));
-    }
-
-    [Fact(Timeout = 60_000)]
     public async Task Dashboard_OfAnOperator_ReachesOnlyListedAgents()
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -178,19 +165,4 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
 
     private Task<int> Start(SharedWriter output, CancellationTokenSource ended, params string[] arguments) => Program.RunAsync(
         [.. arguments, .. cluster.OptionsOf("alice")], new() { Output = output, Error = TextWriter.Null, IsTerminal = false }, ended.Token);
-
-    /// <summary>Answers without the fields about agents.</summary>
-    private sealed class OldAdmin : IAdminService
-    {
-        public IAsyncEnumerable<ClusterUpdate> WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
-            AsyncEnumerable.Repeat(new ClusterUpdate { Observer = "old", Members = [new() { Id = "old", Name = "old" }] }, 1);
-
-        public ValueTask<ActionResult> DrainAsync(ActionRequest request, CancellationToken cancellationToken) => default;
-
-        public ValueTask<ActionResult> ResumeAsync(ActionRequest request, CancellationToken cancellationToken) => default;
-
-        public ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken) => default;
-
-        public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) => default;
-    }
 }

@@ -133,7 +133,6 @@ public sealed class ClusterAccessTests : IAsyncLifetime
         await IssueAsync("old");
         await StartAsync("old", static services =>
         {
-            // As in version 0.1.
             var served = RpcNetRegistration.Find(services)!.Server.Services;
             served.RemoveAt(served.Count - 1);
         });
@@ -141,11 +140,11 @@ public sealed class ClusterAccessTests : IAsyncLifetime
         var members = await RunAsync("alice", "members", "--cluster", address);
         Assert.Equal(0, members.Code);
         Assert.Matches(@"(?m)^old\s+alive\s", members.Output);
-        Assert.Contains("old tells only a part: its version of RpcNet has no admin service; update it", members.Output, StringComparison.Ordinal);
+        Assert.Contains("old tells only a part: it has no admin service", members.Output, StringComparison.Ordinal);
 
         var drained = await RunAsync("alice", "drain", "old", "--cluster", address);
         Assert.Equal(64 + (int)RpcStatusCode.Unimplemented, drained.Code);
-        Assert.Contains("didn't do it: its version of RpcNet has no admin service; update it", drained.Errors, StringComparison.Ordinal);
+        Assert.Contains("didn't do it: it has no admin service", drained.Errors, StringComparison.Ordinal);
 
         var asked = await RunAsync("alice", "members", "--cluster", _hosts[2].Address);
         Assert.Contains("Ask another member with --cluster.", asked.Errors, StringComparison.Ordinal);

@@ -34,7 +34,7 @@ internal sealed record ChatCall
         init;
     }
 
-    /// <summary>False for a caller of version 0.2, which doesn't wait when a model's server asks for a pause.</summary>
+    /// <summary>Always true. Without it, a worker of 0.6 doesn't report that a model's server asks for a pause.</summary>
     [Key(5)]
     public bool IsCurrent { get; init; }
 

@@ -28,7 +28,7 @@ internal sealed class ChatModel(string name, IChatClient client, ChatModelOption
             throw WorkerTools.Abort("The worker was lost.");
         }
 
-        var request = new ModelRequest(client, _runner, call.ReadMessages(), call.ReadOptions(), call.IsCurrent ? Interrupt.AtPause : Interrupt.Never, cancellationToken);
+        var request = new ModelRequest(client, _runner, call.ReadMessages(), call.ReadOptions(), cancellationToken);
         var chunks = ChunksAsync(call, request, received).GetAsyncEnumerator(cancellationToken);
         await using var disposal = chunks.ConfigureAwait(false);
         while (true)

@@ -25,7 +25,7 @@ internal sealed class ChatService(ServedModels<ChatModel> models) : IChatService
             yield return chunk;
             if (chunk.RunsTool)
             {
-                // The tool runs when the next chunk is read. If this worker is lost then, the caller has to know. Callers of 0.2 send no receipts.
+                // The tool runs when the next chunk is read. If this worker is lost then, the caller has to know.
                 await receipt.MoveNextAsync().ConfigureAwait(false);
             }
         }

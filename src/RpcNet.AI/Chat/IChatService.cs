@@ -8,8 +8,8 @@ internal interface IChatService
 {
     /// <summary>Generates an answer.</summary>
     /// <param name="call">The messages and options. If the stream continues after the loss of a worker, it has the answer so far.</param>
-    /// <param name="receipts">One for each chunk with <see cref="ChatChunk.RunsTool"/>. Version 0.2 neither sends nor reads them.</param>
-    /// <param name="received">Unused, but workers of version 0.2 expect it.</param>
+    /// <param name="receipts">One for each chunk with <see cref="ChatChunk.RunsTool"/>.</param>
+    /// <param name="received">Unused, but workers of 0.6 expect it.</param>
     /// <param name="cancellationToken">Stops the model.</param>
     [RpcMethod(Idempotent = true)]
     IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, IAsyncEnumerable<bool> receipts, int received, CancellationToken cancellationToken = default);

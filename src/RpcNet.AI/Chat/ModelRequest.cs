@@ -8,10 +8,9 @@ namespace RpcNet.AI.Chat;
 /// <param name="Runner">Calls it.</param>
 /// <param name="Messages">The messages.</param>
 /// <param name="Options">The options.</param>
-/// <param name="Interrupts">When to end the retries of the model's client.</param>
 /// <param name="CancellationToken">Stops the model.</param>
 internal sealed record ModelRequest(
-    IChatClient Client, ModelRunner Runner, IReadOnlyList<ChatMessage> Messages, ChatOptions? Options, Interrupt Interrupts, CancellationToken CancellationToken)
+    IChatClient Client, ModelRunner Runner, IReadOnlyList<ChatMessage> Messages, ChatOptions? Options, CancellationToken CancellationToken)
 {
     /// <summary>Returns the request with other options.</summary>
     public ModelRequest With(Action<ChatOptions> change)
@@ -25,7 +24,7 @@ internal sealed record ModelRequest(
     public async Task<ChatResponse> GetResponseAsync()
     {
         var response = await Runner.RunAsync(
-            token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts | Interrupt.AtTimeout, CancellationToken).ConfigureAwait(false);
+            token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupt.AtPause | Interrupt.AtTimeout, CancellationToken).ConfigureAwait(false);
         return Providers.HasFailed(response)
             ? throw new ModelException(
                 RpcStatusCode.Unavailable,
@@ -40,7 +39,7 @@ internal sealed record ModelRequest(
     {
         bool? isUnfinished = Runner.IsPlain ? true : null;
         var isEmpty = true;
-        var updates = Runner.StreamAsync(token => Client.GetStreamingResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts, CancellationToken);
+        var updates = Runner.StreamAsync(token => Client.GetStreamingResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupt.AtPause, CancellationToken);
         await foreach (var update in updates.ConfigureAwait(false))
         {
             isUnfinished = Providers.IsUnfinished(update, Runner.KeepsUpdates) ?? isUnfinished;

@@ -119,8 +119,7 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
     private async Task<GeneratedEmbeddings<Embedding<float>>> EmbedAsync(string[] texts, TextCall[] calls, CancellationToken cancellationToken)
     {
         var options = calls[0].Request.Call.ReadOptions();
-        var interrupts = calls.All(static c => c.Request.Call.IsCurrent) ? Interrupt.AtPause : Interrupt.Never;
-        var embeddings = await _runner.RunAsync(token => _generator.GenerateAsync(texts, options, token), interrupts, cancellationToken).ConfigureAwait(false);
+        var embeddings = await _runner.RunAsync(token => _generator.GenerateAsync(texts, options, token), Interrupt.AtPause, cancellationToken).ConfigureAwait(false);
         return embeddings.Count == texts.Length
             ? embeddings
             : throw new ModelException(RpcStatusCode.Internal, Remedy.None, $"It returned {embeddings.Count} vectors for {texts.Length} texts.");

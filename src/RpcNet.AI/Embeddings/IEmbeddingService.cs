@@ -28,7 +28,7 @@ internal sealed record EmbeddingCall
     [Key(2)]
     public string? Options { get; init; }
 
-    /// <summary>False for a caller of version 0.2, which doesn't wait when a model's server asks for a pause.</summary>
+    /// <inheritdoc cref="Chat.ChatCall.IsCurrent"/>
     [Key(3)]
     public bool IsCurrent { get; init; }
 

@@ -111,7 +111,7 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
 
         return new RpcFaultException(failure.Status, $"The model '{name}' failed: {failure.Message}", innerException: failure.InnerException)
         {
-            // Callers of version 0.2 go to another worker only after such a refusal.
+            // A model that refuses a request for lack of room hasn't run it.
             MayHaveExecuted = failure.Status != RpcStatusCode.ResourceExhausted,
             Trailers = ModelRetries.Trailers(failure.Remedy, failure.Response?.RetryAfter),
         };

@@ -6,7 +6,7 @@ using Microsoft.Extensions.AI;
 namespace RpcNet.AI.Json;
 
 /// <summary>Adds what their own JSON loses to the types of Microsoft.Extensions.AI: the kinds of values, and whether a function has failed.</summary>
-/// <remarks>The added properties come last, so the values are there when they're read. Version 0.2 ignores them.</remarks>
+/// <remarks>The added properties come last, so the values are there when they're read.</remarks>
 internal static class TypedValues
 {
     public static void Extend(JsonTypeInfo type)

@@ -13,7 +13,7 @@ internal sealed class PageTraffic(Traffic traffic)
     public Dictionary<string, PageCalls> Methods => Group(traffic.Methods, static m => m.Method);
 
     /// <summary>The calls that members made, by target.</summary>
-    public Dictionary<string, PageCalls> Targets => Group(traffic.Callers ?? [], static m => m.Target ?? "");
+    public Dictionary<string, PageCalls> Targets => Group(traffic.Callers, static m => m.Target ?? "");
 
     private static Dictionary<string, PageCalls> Group(List<MethodTraffic> rows, Func<MethodTraffic, string> key) =>
         rows.GroupBy(key, StringComparer.Ordinal).ToDictionary(static g => g.Key, static g => new PageCalls(g), StringComparer.Ordinal);

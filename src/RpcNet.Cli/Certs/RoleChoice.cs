@@ -61,7 +61,7 @@ internal sealed record RoleChoice(string Name, string Folder, string? Kind, stri
             case [var kind] when IsRenewal && Hosts.Length == 0:
                 return kind;
             case ["client"] when present is not null:
-                // In 0.4, --host with --force on a client's folder is the documented way to make it a member.
+                // --host with --force turns a client's folder into a member's.
                 return IssuedRole.Member;
             default:
                 throw Refuse($"'{Name}' has been issued as {Describe(kinds)}.");

@@ -112,7 +112,7 @@ internal sealed class ClusterClient : IAsyncDisposable
     private static bool IsWithoutAdmin(RpcFaultException fault) => fault is { Status: RpcStatusCode.Unimplemented, MayHaveExecuted: false };
 
     private RpcFaultException Explain(RpcFaultException fault) => new(
-        fault.Status, $"{Address} has no admin service. It's not a member of a cluster, or its version of RpcNet is too old. Ask another member with --cluster.", innerException: fault);
+        fault.Status, $"{Address} has no admin service. It's not a member of a cluster. Ask another member with --cluster.", innerException: fault);
 
     private async Task MoveAsync(ClusterView view, string reason, CancellationToken cancellationToken)
     {

@@ -46,7 +46,6 @@ internal sealed class DrainProgress(string id)
         return _idle >= IdleReadings ? (true, $"{Name} has finished its calls") : null;
     }
 
-    /// <summary>Members before 0.4 report only the number of their calls.</summary>
     private static string NameCalls(MemberInfo member) => member.Loads?.FindAll(static l => l.InFlight > 0) is [_, ..] loads
         ? $": {string.Join(", ", loads.OrderByDescending(static l => l.InFlight).Select(static l => $"{l.Method} ({l.InFlight})"))}"
         : "";

@@ -78,7 +78,7 @@ internal static class Json
             InFlight = view.Members.Values.Where(static m => m.InFlight is not null).ToDictionary(static m => m.Id, static m => m.InFlight),
             Methods = traffic.Methods.Select(Of),
             Samples = traffic.Samples.Select(static s => new { s.Time, s.Member, s.Method, Status = s.Status.ToString(), Ms = s.Duration.TotalMilliseconds, s.Caller }),
-            Callers = traffic.Callers?.Select(Of),
+            Callers = traffic.Callers.Select(Of),
             traffic.UnmeasuredCallers,
             summary.Capacity,
             Memory = view.Members.Values.Where(static m => m.Memory is not null).ToDictionary(static m => m.Id, static m => m.Memory),

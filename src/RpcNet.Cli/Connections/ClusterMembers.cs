@@ -24,9 +24,7 @@ internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : 
         var live = all.Members.FindAll(static m => m.State is MemberState.Alive or MemberState.Suspect);
         if (target.Scheme == TargetText.Agents)
         {
-            return all.Members.Exists(static m => m.AcceptsAgents is not null)
-                ? services => ToAgents(services.GetRequiredService<AgentTargets>(), live, target.Tags)
-                : throw new RpcFaultException(RpcStatusCode.Unimplemented, "Its version of RpcNet is older than 0.4.");
+            return services => ToAgents(services.GetRequiredService<AgentTargets>(), live, target.Tags);
         }
 
         var wanted = TagExpression.Parse(string.IsNullOrWhiteSpace(target.Tags) ? "role=worker" : target.Tags);

@@ -159,7 +159,7 @@ internal sealed class Examination(string target, EndPoint endPoint, ConnectionSe
                 Severity.Note,
                 Check,
                 "answered, but the server can't say which methods it has.",
-                "It has version 0.1. Update it to use 'rpcnet describe' and 'rpcnet call'.");
+                "'rpcnet describe' and 'rpcnet call' need the service rpcnet.Describe. Call this server with its contract.");
         }
         catch (RpcFaultException e)
         {

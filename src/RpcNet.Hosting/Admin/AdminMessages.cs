@@ -61,11 +61,11 @@ internal sealed record ClusterUpdate
     [Key(6)]
     public Traffic? Traffic { get; init; }
 
-    /// <summary>The cluster's name; null from a member of 0.2.</summary>
+    /// <summary>The cluster's name.</summary>
     [Key(7)]
     public string? Cluster { get; init; }
 
-    /// <summary>The observer's environment, such as Production; null from a member of 0.2.</summary>
+    /// <summary>The observer's environment, such as Production.</summary>
     [Key(8)]
     public string? Environment { get; init; }
 
@@ -73,7 +73,7 @@ internal sealed record ClusterUpdate
     [Key(9)]
     public List<string>? FormerRoles { get; init; }
 
-    /// <summary>Null if there's no news about agents, and before 0.4.</summary>
+    /// <summary>Null if there's no news about agents.</summary>
     [Key(10)]
     public AgentUpdate? Agents { get; init; }
 }
@@ -161,7 +161,7 @@ internal sealed record MemberInfo
     [Key(20)]
     public string? TopicProblem { get; init; }
 
-    /// <summary>The methods that are busy or have slots; null if there are none, or before 0.4.</summary>
+    /// <summary>The methods that are busy or have slots; null if there are none.</summary>
     [Key(21)]
     public List<LoadInfo>? Loads { get; init; }
 
@@ -173,7 +173,7 @@ internal sealed record MemberInfo
     [Key(23)]
     public CanaryInfo? Canary { get; init; }
 
-    /// <summary>Null if the observer is older than 0.4.</summary>
+    /// <summary>Whether the member holds the connections of agents.</summary>
     [Key(24)]
     public bool? AcceptsAgents { get; init; }
 
@@ -182,7 +182,7 @@ internal sealed record MemberInfo
 
     public ExpectedMember Expect(string? cluster) => new(Id, cluster, NamesItself);
 
-    /// <summary>Null unless calls are being measured, and for members before 0.5.</summary>
+    /// <summary>Null unless calls are being measured.</summary>
     [Key(25)]
     public MemoryInfo? Memory { get; init; }
 }
@@ -230,9 +230,9 @@ internal sealed record Traffic
     [Key(1)]
     public List<CallSample> Samples { get; init; } = [];
 
-    /// <summary>The calls that members made: a row for each caller, target and method. Null from a member of 0.2.</summary>
+    /// <summary>The calls that members made: a row for each caller, target and method.</summary>
     [Key(2)]
-    public List<MethodTraffic>? Callers { get; init; }
+    public List<MethodTraffic> Callers { get; init; } = [];
 
     /// <summary>The ids of the live members whose own calls <see cref="Callers"/> lacks.</summary>
     [Key(3)]
@@ -269,19 +269,19 @@ internal sealed record MethodTraffic
     [Key(6)]
     public string? Reason { get; init; }
 
-    /// <summary>How many of <see cref="Calls"/> were refused, so they have no duration. 0 before 0.4.</summary>
+    /// <summary>How many of <see cref="Calls"/> were refused, so they have no duration.</summary>
     [Key(7)]
     public long Refused { get; init; }
 
-    /// <summary>The calls that are running at the end of the interval. 0 before 0.5.</summary>
+    /// <summary>The calls that are running at the end of the interval.</summary>
     [Key(8)]
     public int Running { get; init; }
 
-    /// <summary>The calls that haven't started yet. 0 before 0.5.</summary>
+    /// <summary>The calls that haven't started yet.</summary>
     [Key(9)]
     public int Waiting { get; init; }
 
-    /// <summary>How many calls got the status Cancelled although their callers still waited. 0 before 0.5.</summary>
+    /// <summary>How many calls got the status Cancelled although their callers still waited.</summary>
     [Key(10)]
     public long CancelledByServer { get; init; }
 }

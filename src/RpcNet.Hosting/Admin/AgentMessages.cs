@@ -6,7 +6,7 @@ namespace RpcNet.Hosting.Admin;
 internal sealed record AgentUpdate(
     [property: Key(0)] List<AgentInfo> Changed, [property: Key(1)] List<string> Removed, [property: Key(2)] string? Problem)
 {
-    /// <summary>All agents that are away; null if they haven't changed, and before 0.5.</summary>
+    /// <summary>All agents that are away; null if they haven't changed.</summary>
     [Key(3)]
     public List<KnownAgent>? Away { get; init; }
 }
@@ -22,7 +22,7 @@ internal sealed record AgentInfo(
 {
     public string State => Member is null ? "absent" : "connected";
 
-    /// <summary>Null while the agent is absent, and before 0.5.</summary>
+    /// <summary>Null while the agent is absent.</summary>
     [Key(6)]
     public DateTimeOffset? CertificateExpires { get; init; }
 

@@ -6,7 +6,7 @@ namespace RpcNet.Hosting.Admin;
 /// <param name="IsMissed">Whether callers need the role if it has no members. Other roles can go for good, as a job does.</param>
 internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Members, bool IsMissed = false)
 {
-    /// <summary>The role that directors and the registry call by default. Members before 0.4 report no missed roles.</summary>
+    /// <summary>The role that directors and the registry call by default. It counts as missed even if nobody reports that.</summary>
     private const string Worker = "worker";
 
     /// <summary>Unhealthy members count only if no healthy member takes calls.</summary>

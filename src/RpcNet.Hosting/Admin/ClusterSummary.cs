@@ -52,16 +52,15 @@ internal sealed class ClusterSummary(ClusterView view)
     public string? Unmeasured => view.Traffic switch
     {
         null => null,
-        { Callers: null } => $"What callers see is unknown, because {view.GetName(view.Last.Observer)} runs RpcNet 0.2. Calls that reach no server don't show",
         { UnmeasuredCallers: [_, ..] ids } => $"Callers outside the cluster aren't measured. Neither are the calls made by "
-            + $"{Wording.List(ids.Select(view.GetName).Order(StringComparer.Ordinal))} (RpcNet 0.2 or older, or no answer). Those calls show only if they reach a server",
+            + $"{Wording.List(ids.Select(view.GetName).Order(StringComparer.Ordinal))} (no answer). Those calls show only if they reach a server",
         _ => "Callers outside the cluster aren't measured. Their calls show only if they reach a server",
     };
 
     private static string DescribeCallers(Traffic traffic) => traffic switch
     {
         { Callers: [_, ..] rows } => Describe(new CallTotals(rows), showsRefused: false),
-        { Callers: null } or { UnmeasuredCallers.Count: > 0 } => "unknown",
+        { UnmeasuredCallers.Count: > 0 } => "unknown",
         _ => "no calls from members",
     };
 

@@ -30,7 +30,7 @@ internal static class MemberConditions
         _ => MemberCondition.Alive,
     };
 
-    /// <summary>When the member got into its condition; null if nobody knows, as with members of 0.2.</summary>
+    /// <summary>When the member got into its condition; null if nobody knows.</summary>
     public static DateTimeOffset? GetConditionSince(this MemberInfo member) => member.GetCondition() switch
     {
         MemberCondition.Draining => member.DrainChangedAt,

@@ -56,14 +56,12 @@ public sealed class ClusterSummaryTests
     }
 
     [Fact]
-    public void Callers_OfVersion02_AreCalledUnknown_NotFine()
+    public void Callers_ThatDoNotAnswer_AreCalledUnknown_NotFine()
     {
-        var view = ClusterView.Empty.Apply(Update([Member("d", "director"), Member("old", "worker")]));
-        var oldObserver = new ClusterSummary(view with { Traffic = new Traffic() });
-        var oldMember = new ClusterSummary(view with { Traffic = new Traffic { Callers = [], UnmeasuredCallers = ["id-old"] } });
-        Assert.All([oldObserver, oldMember], static s => Assert.Equal("Callers: unknown. Servers: 0 calls/s", s.Calls));
-        Assert.Contains("because d runs RpcNet 0.2", oldObserver.Unmeasured, StringComparison.Ordinal);
-        Assert.Contains("calls made by old (RpcNet 0.2", oldMember.Unmeasured, StringComparison.Ordinal);
+        var view = ClusterView.Empty.Apply(Update([Member("d", "director"), Member("mute", "worker")]));
+        var summary = new ClusterSummary(view with { Traffic = new Traffic { UnmeasuredCallers = ["id-mute"] } });
+        Assert.Equal("Callers: unknown. Servers: 0 calls/s", summary.Calls);
+        Assert.Contains("calls made by mute (no answer)", summary.Unmeasured, StringComparison.Ordinal);
     }
 
     [Fact]

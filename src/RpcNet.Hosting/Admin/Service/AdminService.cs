@@ -158,21 +158,10 @@ internal sealed class AdminService(
     private async Task<ActionResult> ForgetAsync(string agent, string by, CancellationToken cancellationToken)
     {
         var action = new MemberAction { Kind = MemberActionKind.ForgetAgent, Agent = agent, By = by };
-        await Task.WhenAll(node.Members.Where(static m => m.AcceptsAgents).Select(TellAsync)).ConfigureAwait(false);
+        var hubs = node.Members.Where(static m => m.AcceptsAgents);
+        await Task.WhenAll(hubs.Select(async hub => await SendAsync(hub, action, cancellationToken).ConfigureAwait(false))).ConfigureAwait(false);
         journal.Add(AdminEventKind.Action, member: null, $"The agent {agent} was removed from the list by {by}");
         return new ActionResult { Member = agent, Text = $"All members forget the agent {agent}" };
-
-        async Task TellAsync(ClusterMember hub)
-        {
-            try
-            {
-                await SendAsync(hub, action, cancellationToken).ConfigureAwait(false);
-            }
-            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unimplemented)
-            {
-                // A member of 0.4 remembers no agents.
-            }
-        }
     }
 
     private async ValueTask<ActionResult> ApplyAsync(string name, MemberAction action, CancellationToken cancellationToken)

@@ -56,7 +56,7 @@ internal sealed class Changes(WatchRequest request)
             Callers = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key], static r => r.OwnCalls))],
             UnmeasuredCallers =
             [
-                .. round.Members.Where(static m => m.Info.State != MemberState.Failed && (m.Problem is not null || m.Last?.Report is { Methods: not null, OwnCalls: null }))
+                .. round.Members.Where(static m => m.Info.State != MemberState.Failed && m.Problem is not null)
                     .Select(static m => m.Info.Id),
             ],
             Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples)

@@ -235,7 +235,7 @@ internal sealed class ClusterObserver(
     /// <summary>Why a member doesn't report, for people.</summary>
     public static string Explain(RpcFaultException fault) => fault.Status switch
     {
-        RpcStatusCode.Unimplemented => "its version of RpcNet has no admin service; update it",
+        RpcStatusCode.Unimplemented => "it has no admin service, or its version of RpcNet can't do this",
         RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated => "it refuses this member's certificate; its log says why",
         RpcStatusCode.DeadlineExceeded => "it doesn't answer in time",
         _ => fault.Message,

@@ -78,11 +78,10 @@ internal sealed record MemberReport
     [Key(10)]
     public Dictionary<string, TimeSpan> Failures { get; init; } = [];
 
-    /// <summary>Like <see cref="Methods"/>, for the calls that the member made. Always null from a member of 0.2.</summary>
+    /// <summary>Like <see cref="Methods"/>, for the calls that the member made.</summary>
     [Key(11)]
     public List<MethodTraffic>? OwnCalls { get; init; }
 
-    /// <summary>Null from a member of 0.2.</summary>
     [Key(12)]
     public DrainReport? Drain { get; init; }
 
@@ -111,7 +110,7 @@ internal sealed record MemberReport
     [Key(19)]
     public MemoryInfo? Memory { get; init; }
 
-    /// <summary>Null if the asker has the list, the member accepts no agents, or it's older than 0.5.</summary>
+    /// <summary>Null if the asker has the list, or the member accepts no agents.</summary>
     [Key(20)]
     public AwayList? Away { get; init; }
 }
@@ -144,7 +143,6 @@ internal sealed record Ejection
     [Key(2)]
     public DateTimeOffset Until { get; init; }
 
-    /// <summary>Null from a member of 0.2.</summary>
     [Key(3)]
     public DateTimeOffset? Since { get; init; }
 }
