@@ -8,7 +8,7 @@ usage() {
 usage: eng/build-release.sh 0.6 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
-The PROJECT RpcNet.LoadTest is the benchmark, without other systems. The script then prints the folder for 'compare --beside'.
+The PROJECT RpcNet.CallBenchmarks is the benchmark, without other systems. The script then prints the folder for 'compare --beside'.
 EOF
 }
 
@@ -17,7 +17,7 @@ case ${1:-} in
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
-[[ ${2:-} == RpcNet.LoadTest || -n ${2:-} && -f tests/assets/$2/$2.csproj ]] || { usage >&2; exit 2; }
+[[ ${2:-} == RpcNet.CallBenchmarks || -n ${2:-} && -f tests/assets/$2/$2.csproj ]] || { usage >&2; exit 2; }
 version=$1 project=tests/assets/$2 configuration=${3:-Release}
 folder=$PWD/artifacts/releases/$version-${commit:0:7}
 
@@ -51,7 +51,8 @@ build() {
 
 sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
 
-if [[ $2 == RpcNet.LoadTest ]]; then
+if [[ $2 == RpcNet.CallBenchmarks ]]; then
+  mkdir -p "$folder/benchmarks/$2"
   sources "$folder/benchmarks/$2" | while read -r file; do rm "$file"; done
   sources "benchmarks/$2" | tar -cf - -T - | tar -xf - -C "$folder"
   build "$folder/benchmarks/$2" -p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false \

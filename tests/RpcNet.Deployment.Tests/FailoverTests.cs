@@ -27,7 +27,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task OneSlowAmongTen_Simulated_HardlyGetsCallsAndHardlyDelaysTheOthers()
     {
-        var printed = await RunAsync("RpcNet.BalancingSim", "verify --seconds 5");
+        var printed = await RunAsync("balancing", "verify --seconds 5");
         Assert.Contains("times that of ten healthy workers", printed, StringComparison.Ordinal);
     }
 
@@ -36,13 +36,13 @@ public sealed class FailoverTests
         Engine.Require();
         Assert.SkipUnless(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS(), "Workers are stopped with SIGTERM.");
         using var folder = new TempFolder();
-        var printed = await RunAsync("RpcNet.FailoverBench", $"{arguments} --out {folder.Path}");
+        var printed = await RunAsync("failover", $"{arguments} --out {folder.Path}");
         Assert.Contains("kept   every count of calls in flight is 0 at the end", printed, StringComparison.Ordinal);
     }
 
-    private static async Task<string> RunAsync(string program, string arguments)
+    private static async Task<string> RunAsync(string command, string arguments)
     {
-        var start = new ProcessStartInfo(Repository.Executable("benchmarks", program), arguments.Split(' '));
+        var start = new ProcessStartInfo(Repository.Executable("benchmarks", "RpcNet.ClusterBenchmarks"), [command, .. arguments.Split(' ')]);
         var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(4));
         Assert.True(code == 0, printed);
         return printed;

@@ -1,0 +1,40 @@
+#if !FROM_PACKAGES
+using RpcNet.ClusterBenchmarks.Agents;
+using RpcNet.ClusterBenchmarks.Balancing;
+using RpcNet.ClusterBenchmarks.Caches;
+using RpcNet.ClusterBenchmarks.Failover;
+using RpcNet.ClusterBenchmarks.Models;
+#endif
+using RpcNet.ClusterBenchmarks.Start;
+
+const string Usage = """
+    usage: RpcNet.ClusterBenchmarks COMMAND [arguments]
+
+      failover    calls while workers are killed or replaced
+      balancing   balancing strategies, in a simulation
+      agents      calls that a member relays to an agent, and idle agents
+      caches      cache invalidation, beside Redis; needs redis-server
+      models      the time to a model's first word
+      start       the start of a host, and idle members
+    """;
+
+switch (args)
+{
+#if !FROM_PACKAGES
+    case ["failover", .. var rest]:
+        return await FailoverCommand.RunAsync(rest);
+    case ["balancing", .. var rest]:
+        return await BalancingCommand.RunAsync(rest);
+    case ["agents", .. var rest]:
+        return await AgentsCommand.RunAsync(rest);
+    case ["caches", .. var rest]:
+        return await CachesCommand.RunAsync(rest);
+    case ["models"]:
+        return await ModelsCommand.RunAsync();
+#endif
+    case ["start", .. var rest]:
+        return await StartCommand.RunAsync(rest);
+    default:
+        Console.WriteLine(Usage);
+        return args is ["--help" or "-h"] ? 0 : 2;
+}
