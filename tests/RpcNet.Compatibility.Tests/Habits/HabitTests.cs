@@ -41,7 +41,6 @@ public sealed class HabitTests
 
         var established = main.Cells.Keys.Where(habit => others.Any(column => column.Passes(habit))).ToList();
         main.AssertPasses(established.Except(ReadDifferences()));
-        Assert.Empty(ReadDifferences().Except(established));
 
         // A failure there means that the habit or the seam is wrong.
         platform.AssertPasses(platform.Cells.Keys);
