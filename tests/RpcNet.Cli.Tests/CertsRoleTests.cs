@@ -106,7 +106,7 @@ public sealed class CertsRoleTests : IDisposable
         Assert.Equal("agent", await IssueAsync("acme --force", "second"));
     }
 
-    /// <summary>Versions up to 0.4 delete the records that they revoke, and a copy of an authority may have none.</summary>
+    /// <summary>A stored folder may lack the records of revoked certificates, and a copy of an authority may have none.</summary>
     [Theory]
     [InlineData("revoked")]
     [InlineData("issued")]

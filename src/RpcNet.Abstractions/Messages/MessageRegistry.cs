@@ -18,7 +18,7 @@ internal static class MessageRegistry
         RpcShapes.OfCodecs = static type => FindAnywhere(type)?.UntypedShape;
     }
 
-    /// <summary>Finds a certain kind of codec. An assembly of an older release may have another one for the type.</summary>
+    /// <summary>Finds a certain kind of codec. Another assembly may have another kind for the type.</summary>
     public static TCodec? FindAs<TCodec>(Type type) => (MessageScope.Current is { } current ? [current] : Scopes.All)
         .Select(scope => scope.FindCodec(type)).OfType<TCodec>().FirstOrDefault();
 
@@ -58,7 +58,7 @@ internal static class MessageRegistry
         return codec;
     }
 
-    /// <summary>Contracts of 0.2 have only shapes, and no contract has codecs for the types of MessagePack-CSharp.</summary>
+    /// <summary>A type can have only a shape, and no contract has codecs for the types of MessagePack-CSharp.</summary>
     private static bool HasFormatWithoutCodec<T>(MessageScope scope) =>
         scope.FindDeclared<T>() is not null || RpcAttributedTypes.Find<T>() is not null;
 

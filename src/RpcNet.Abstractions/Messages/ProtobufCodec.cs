@@ -73,7 +73,7 @@ internal sealed class ProtobufCodec<T>(
         }
     }
 
-    /// <summary>Version 0.3 sends all fields of a oneof, and the last field would win.</summary>
+    /// <summary>A map can have several fields of a oneof, and the last field would win.</summary>
     public void CheckPresent(in MemberCursor cursor)
     {
         foreach (var (name, indexes) in Oneofs)

@@ -61,7 +61,7 @@ internal sealed class MessageMember(ISymbol symbol, string name, MessageType typ
     /// <summary>Whether the setter has a body, which may change other members.</summary>
     public bool HasSetterBody { get; set; }
 
-    /// <summary>Whether PolyType's shape leaves the member out, as peers of release 0.2 do.</summary>
+    /// <summary>Whether PolyType's shape leaves the member out, so that only a generated codec sends it.</summary>
     public bool ExceedsShape { get; set; }
 
     /// <summary>Whether it's a mutable collection with only a getter, and without a field that's known to hold it.</summary>

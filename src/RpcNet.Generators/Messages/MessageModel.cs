@@ -78,7 +78,7 @@ internal sealed class MessageModel
     /// <summary>Makes the decisions about members that depend on other types.</summary>
     private void Finish(MessageType type)
     {
-        // Peers and HTTP clients of release 0.3 get computed collections, so those that can be sent still are.
+        // A computed collection can be the only way to its items, as in "Items => _state.Items", so it's sent if it can be.
         type.Members.RemoveAll(m => m is { IsComputed: true, Key: null } && (new StorageProof(_types, type).IsHarmful(m.Symbol)
             || (!m.IsFilled
                 && MessageType.Reach([m.Type], static t => t.Parts).Any(static t => t.UnsupportedReason is not null || t.IsUntyped))));

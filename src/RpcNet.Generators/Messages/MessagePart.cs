@@ -6,7 +6,7 @@ namespace RpcNet.Generators.Messages;
 /// <summary>A type at one place of a payload.</summary>
 /// <param name="Type">The type.</param>
 /// <param name="Member">The nearest member outside of .NET's own types that holds it.</param>
-/// <param name="IsStrict">False where release 0.2 builds without an error, so that only warnings are allowed.</param>
+/// <param name="IsStrict">Whether a type that can't be sent is an error here. Otherwise it's a warning.</param>
 /// <param name="InMessagePackCSharp">Whether MessagePack-CSharp writes what's around it.</param>
 /// <param name="IsCase">Whether it's a derived type, so that those below it have been checked with its base type.</param>
 internal sealed record MessagePart(MessageType Type, MessageMember? Member, bool IsStrict, bool InMessagePackCSharp, bool IsCase = false)

@@ -44,7 +44,7 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
         var chosen = constructors.Choose();
         Parse(candidates, constructors, chosen);
 
-        // Release 0.2 runs the chosen constructor for a type with a shape, and programs may rely on its checks.
+        // A type's shape runs the chosen constructor with its checks, and the codec must agree with the shape.
         if (chosen is not null && constructors.MakesOnlySomeStates(chosen, out var instead) && !types.HasShape(_symbol))
         {
             var (members, losses) = (type.Members.Count, type.Losses.Count);
@@ -145,7 +145,7 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
                 continue;
             }
 
-            // What 0.2 sends is still sent, and nothing else that may be a secret.
+            // The codec sends what the type's shape sends, and nothing else that may be a secret.
             if (member.ExceedsShape)
             {
                 type.Members.Remove(member);

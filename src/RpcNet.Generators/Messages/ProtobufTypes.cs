@@ -8,7 +8,7 @@ internal enum ProtobufForm
 {
     None,
 
-    /// <summary>As a map of its members, which peers of release 0.3 read.</summary>
+    /// <summary>As a map of its members.</summary>
     Members,
     Bytes,
 }
@@ -49,7 +49,7 @@ internal static class ProtobufTypes
         return all;
     }
 
-    /// <summary>The form follows from what release 0.3 builds without a warning, so the rule must never change.</summary>
+    /// <summary>A message is a map of its members unless that would lose something. Otherwise it's protobuf's bytes.</summary>
     public static void Parse(TypeTable types, MessageType type, Func<ITypeSymbol, bool> isConverted)
     {
         type.Kind = MessageKind.Object;

@@ -43,7 +43,7 @@ internal sealed class TypeParser(TypeTable types)
     private INamedTypeSymbol? DeclaredConverter(ITypeSymbol type) =>
         _converters.Declared(type) is { } only && types.CanCreate(only) ? only : null;
 
-    /// <summary>Whether the application converts the type of a protobuf field, as release 0.3 advises.</summary>
+    /// <summary>Whether the application converts the type of a protobuf field.</summary>
     private bool IsConvertedField(ITypeSymbol type) => !type.IsValueType
         && (Converters.Named(type, type) ?? _converters.Setting(type, "Marshaler")
             ?? (type.Name == "ByteString" ? DeclaredConverter(type) : null)) is not null;

@@ -39,7 +39,7 @@ internal sealed class IssuedRecords(string directory)
     public string[] FindCurrent(string name) => Find(Issued, name) is [_, ..] issued ? issued : Find(Revoked, name);
 
     /// <summary>
-    /// Whether certificates may have been issued that have no record. Versions up to 0.4 delete the records that they revoke, and a copy
+    /// Whether certificates may have been issued that have no record. A stored folder may lack those of revoked ones, and a copy
     /// of an authority may have only its key.
     /// </summary>
     public bool MayBeIncomplete()

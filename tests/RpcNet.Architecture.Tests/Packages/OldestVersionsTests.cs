@@ -46,7 +46,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Assert.Contains("ok: test host", output);
     }
 
-    /// <summary>With an older version, a program of 0.5 wouldn't load, or would lose a fix. Decision 5 has the reasons.</summary>
+    /// <summary>With an older version, a program of 0.6 wouldn't load, or would lose a fix. Decision 5 has the reasons.</summary>
     [Theory]
     [InlineData("Google.Protobuf", "3.36.2")]
     [InlineData("Grpc.AspNetCore.Server", "2.85.0")]

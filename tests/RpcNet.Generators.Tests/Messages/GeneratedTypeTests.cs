@@ -36,7 +36,7 @@ public sealed class GeneratedTypeTests(ITestOutputHelper output)
         output.WriteLine($"{types.Count} types, {diagnosed} with a diagnostic");
     }
 
-    /// <summary>Release 0.2 writes and reads with Nerdbank.MessagePack and PolyType's shapes.</summary>
+    /// <summary>A type without a generated codec is written and read with Nerdbank.MessagePack and PolyType's shapes.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
     public void TypeThatTheLibraryKeeps_Written_HasTheLibrarysBytes(int seed)

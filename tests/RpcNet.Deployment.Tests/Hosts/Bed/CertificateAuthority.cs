@@ -9,7 +9,7 @@ internal enum CertificateStyle
     /// <summary>Signed by an intermediate authority, with names alone: what companies and cert-manager issue.</summary>
     IntermediateWithNames,
 
-    /// <summary>Signed by the root, with all addresses of the network: what version 0.1 needs.</summary>
+    /// <summary>Signed by the root, with all addresses of the network.</summary>
     RootWithAddresses,
 }
 
