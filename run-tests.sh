@@ -84,10 +84,12 @@ if ((setup)); then
     wanted RpcNet.Samples.Tests; then
     prepare stores "the tests with PostgreSQL or Kubernetes"
   fi
-  ! wanted RpcNet.AspNetCore.Tests || prepare proxies "the tests with nginx and tinyproxy"
+  if wanted RpcNet.AspNetCore.Tests; then
+    prepare proxies "the tests with nginx and tinyproxy"
+    prepare clients "the tests with gRPC and HTTP clients of other languages"
+  fi
   prepare lint "the check of new shell scripts"
   ! has_tier nightly || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
-  ! wanted RpcNet.AspNetCore.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
   end_phase setup
 fi
 

@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The compatibility tests read the released versions from the history.
+          fetch-depth: 0 # The compatibility tests build the last release from the history.
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
