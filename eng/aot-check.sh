@@ -13,7 +13,6 @@ usage: eng/aot-check.sh [PROGRAM [OPTION OF dotnet publish ...]]
   hosted     hosts: settings, [Authorize], a cluster with a singleton, a topic and an agent
   packages   the same with gRPC code, a web application and the optional packages
   trimmed    the same, trimmed but not native
-  tutorial   samples/ClusterTutorial
 EOF
 }
 
@@ -24,15 +23,14 @@ fail() {
 
 kind=${1:-core}
 out=artifacts/aot/$kind
-project=tests/assets/RpcNet.Aot.Hosted options=() arguments=()
-# These restore other packages than the solution's build does, so they get their own folders.
+project=tests/assets/RpcNet.Aot.Hosted options=()
+# The trimmed program restores other packages than the solution's build does, so it gets its own folders.
 apart=(--use-current-runtime --artifacts-path "$PWD/artifacts/aot/build" -p:RunAnalyzers=false -p:TrimmerSingleWarn=false)
 case $kind in
   core) project=tests/assets/RpcNet.Aot.Sample ;;
   hosted) options=(-p:AllPackages=false) ;;
   packages) ;;
   trimmed) options=("${apart[@]}" -p:PublishAot=false -p:PublishTrimmed=true --self-contained) ;;
-  tutorial) project=samples/ClusterTutorial options=("${apart[@]}" -p:PublishAot=true) arguments=(--play) ;;
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
@@ -53,5 +51,5 @@ program=$out/${project##*/}
 # Its messages need none of them. The name is in the program's symbols.
 [[ $kind != hosted ]] || ! grep -qa MessagePack_StandardVisitor "$program" || fail "$program has the converters of Nerdbank.MessagePack"
 echo "aot-check: $program, $(stat -c %s "$program") bytes"
-timeout 300 "$program" "${arguments[@]}" || fail "the program ended with code $?"
+timeout 300 "$program" || fail "the program ended with code $?"
 echo "aot-check: passed"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the RUN lines of deploy/docker/Dockerfile, and shows that they fail without QUIC and that a host then starts with
 # QUIC, as the image's user. Instead of a container it uses a minimal root file system of Debian 13 without GnuTLS. Needs
-# root, mmdebstrap, Debian's archive and a built sample (./run-tutorial.sh builds it); no container engine.
+# root, mmdebstrap, Debian's archive and a built sample (dotnet build -c Release); no container engine.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -2,15 +2,17 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet;
+using RpcNet.Filters;
 
-namespace ClusterTutorial.Roles;
+namespace ClusterTutorial;
 
 public static class Client
 {
     public static void Configure(HostApplicationBuilder builder)
     {
-        var director = builder.Configuration["DIRECTOR_ADDR"] ?? "127.0.0.1:61000";
-        builder.Services.AddRpcClient<ICompute>($"director:{director}?role=worker");
+        var director = builder.Configuration["DIRECTOR_ADDR"] ?? Director.DefaultAddress;
+        builder.Services.AddRpcClient<ICompute>($"director:{director}?role=worker")
+            .AddFilter<RpcLoggingFilter>();
         builder.Services.AddHostedService<TaskSender>();
     }
 }
@@ -25,14 +27,16 @@ public sealed class TaskSender(ICompute compute, TimeProvider time, ILogger<Task
         for (var number = 1; await timer.WaitForNextTickAsync(stoppingToken); number++)
         {
             var taskId = $"task-{number}";
+            logger.LogInformation("📤 Sending task: {TaskId}", taskId);
             try
             {
                 var result = await workers.ProcessTaskAsync(taskId, [1, 2, 3], stoppingToken);
-                logger.LogInformation("✅ Task {TaskId} completed by worker: {Label}", taskId, result.WorkerLabel);
+                var label = RpcText.ToPrintable(result.WorkerLabel);
+                logger.LogInformation("✅ Task {TaskId} completed by worker: {Label}", taskId, label);
             }
             catch (RpcFaultException e)
             {
-                logger.LogWarning("❌ Task {TaskId} failed: {Message}", taskId, e.Message);
+                logger.LogWarning("❌ Task {TaskId} failed: {Message}", taskId, RpcText.ToPrintable(e.Message));
             }
         }
     }

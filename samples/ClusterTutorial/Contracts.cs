@@ -11,12 +11,3 @@ public interface ICompute
 }
 
 public sealed record ComputeResult(string TaskId, byte[] Result, string WorkerLabel);
-
-[RpcService("tutorial.v1.Director")]
-public interface IDirector
-{
-    [RpcMethod(Idempotent = true)]
-    ValueTask<WorkerAssignment> GetWorkerAsync(string? failedWorker, CancellationToken cancellationToken = default);
-}
-
-public sealed record WorkerAssignment(string Label, string Address);

@@ -1,45 +1,27 @@
-using System.Net;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet;
 using RpcNet.Cluster;
 
-namespace ClusterTutorial.Roles;
+namespace ClusterTutorial;
 
 public static class Director
 {
+    public const string DefaultAddress = "127.0.0.1:61000";
+
     public static void Configure(HostApplicationBuilder builder)
     {
+        var settings = builder.Configuration;
+        settings.AddRpcNetEnvironmentAliases("director");
+        settings["RpcNet:Listen:Address"] ??= DefaultAddress;
+        settings["RpcNet:Cluster:Tags:label"] ??= "director";
+
         builder.Services.AddRpcNet()
-            .AddService<IDirector, DirectorService>()
             .AddCluster(o => o.Tags["role"] = "director")
             .AddDirector();
         builder.Services.AddHostedService<ClusterEventLog>();
-    }
-}
-
-public sealed class DirectorService(WorkerRegistry registry, ILogger<DirectorService> logger) : IDirector
-{
-    public ValueTask<WorkerAssignment> GetWorkerAsync(string? failedWorker, CancellationToken cancellationToken)
-    {
-        if (failedWorker is null)
-        {
-            logger.LogInformation("📨 Client requesting worker assignment");
-        }
-        else
-        {
-            logger.LogInformation("📨 Client requesting worker assignment; {FailedWorker} failed it", failedWorker);
-        }
-
-        // A client may notice a failure before the cluster does.
-        var failed = IPEndPoint.TryParse(failedWorker ?? "", out var address) ? registry.FindByAddress(address) : null;
-        var lease = failed is null ? registry.Select("role=worker") : registry.Select("role=worker", failed);
-
-        // The client makes the calls, not this process.
-        lease.HandOver();
-        var worker = lease.Worker;
-        logger.LogInformation("✅ Assigned worker: {Label} at {Address}", worker.Label, worker.Address);
-        return new(new WorkerAssignment(worker.Label, worker.Address.ToString()));
     }
 }
 
@@ -47,26 +29,40 @@ public sealed class ClusterEventLog(IClusterMembership cluster, ILogger<ClusterE
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        logger.LogInformation("🚀 Director ready - listening on {Address}", cluster.Local.Address);
         await foreach (var change in cluster.SubscribeAsync(stoppingToken))
         {
             switch (change)
             {
+                case ClusterSnapshot:
+                    LogPool();
+                    break;
                 case NodeJoined e:
-                    logger.LogInformation("Node {Name} joined at {Address}", e.Member.Name, e.Member.Address);
+                    LogChange(e, "joined");
                     break;
                 case NodeLeft e:
-                    logger.LogInformation("Node {Name} left", e.Member.Name);
-                    break;
-                case NodeSuspect e:
-                    logger.LogWarning("Node {Name} is suspect", e.Member.Name);
-                    break;
-                case NodeRecovered e:
-                    logger.LogInformation("Node {Name} recovered", e.Member.Name);
+                    LogChange(e, "left");
                     break;
                 case NodeFailed e:
-                    logger.LogWarning("Node {Name} failed", e.Member.Name);
+                    LogChange(e, "failed");
                     break;
             }
+        }
+    }
+
+    private void LogChange(MemberEvent change, string what)
+    {
+        logger.LogInformation("Node {Name} {Change}", RpcText.ToPrintable(change.Member.Name), what);
+        LogPool();
+    }
+
+    private void LogPool()
+    {
+        var workers = cluster.MembersWithTags(m => m.HasTag("role", "worker"));
+        logger.LogInformation("📊 Worker pool status: {Count} workers available", workers.Length);
+        foreach (var worker in workers)
+        {
+            logger.LogInformation("   - {Label} at {Address}", RpcText.ToPrintable(worker.Name), worker.Address);
         }
     }
 }

@@ -11,14 +11,12 @@ public sealed class AotTests
     public Task Hosts_PublishedWithAot_Work() => CheckAsync(
         ["hosted", "-c", Repository.Configuration, "--no-restore", "-p:BuildProjectReferences=false"]);
 
-    [Theory]
+    [Fact]
     [Tier(Tier.Nightly)]
-    [InlineData("core")]
-    [InlineData("tutorial")]
-    public Task Program_Published_Works(string program)
+    public Task ProgramWithoutAHost_Published_Works()
     {
         Engine.Require();
-        return CheckAsync([program]);
+        return CheckAsync(["core"]);
     }
 
     [Theory]

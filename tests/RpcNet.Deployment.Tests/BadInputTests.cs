@@ -89,7 +89,8 @@ public sealed class BadInputTests
         var address = $"127.0.0.1:{Ports.Find()}";
         await using var client = SampleProcess.Start("client", folder.Path, ("DIRECTOR_ADDR", address));
 
-        await client.ExpectAsync($"Failed to get worker: Unavailable: Cannot connect to {address}");
+        await client.ExpectAsync($"Cannot connect to {address}");
+        await client.ExpectAsync("Sending task: task-2");
         Assert.False(client.HasExited, client.Output);
         AssertNoStackTrace(client);
     }

@@ -18,6 +18,6 @@ public sealed class LoggingTests
         await director.ExpectAsync("<Information|RpcNet.Hosting> RpcNet listens on 127.0.0.1:");
 
         // Users name the sample's categories in their own settings.
-        await director.ExpectAsync("<Information|ClusterTutorial.Roles.DirectorStory>");
+        await director.ExpectAsync("<Information|ClusterTutorial.ClusterEventLog>");
     }
 }

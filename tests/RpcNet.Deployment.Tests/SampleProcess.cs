@@ -35,7 +35,7 @@ internal sealed class SampleProcess : IAsyncDisposable
         return Start(start, folder, environment);
     }
 
-    /// <summary>Runs a <c>dotnet run</c> command in the sample's folder, as its README says.</summary>
+    /// <summary>Runs a <c>dotnet run</c> command in the sample's folder, as the tutorial says.</summary>
     public static SampleProcess StartCommand(string command, string folder)
     {
         var words = command.Split(' ');
@@ -59,12 +59,8 @@ internal sealed class SampleProcess : IAsyncDisposable
         return new SampleProcess(new ChildProcess(start));
     }
 
-    /// <summary>Lines printed so far.</summary>
-    public int LineCount => _process.Lines.Length;
-
-    /// <summary>Waits until a line from <paramref name="from"/> on holds the text; fails the test with the whole output otherwise.</summary>
-    public Task<string> ExpectAsync(string text, int seconds = 30, int from = 0) =>
-        _process.ExpectAsync(text, TimeSpan.FromSeconds(seconds), from);
+    /// <summary>Waits until a line holds the text; fails the test with the whole output otherwise.</summary>
+    public Task<string> ExpectAsync(string text, int seconds = 30) => _process.ExpectAsync(text, TimeSpan.FromSeconds(seconds));
 
     /// <summary>Waits for the end of the process; fails the test when it goes on.</summary>
     public Task<int> ExitAsync() => _process.ExitAsync(ExitLimit);

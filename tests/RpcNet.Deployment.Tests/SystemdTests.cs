@@ -7,12 +7,14 @@ using System.Text;
 namespace RpcNet.Deployment.Tests;
 
 /// <summary>
-/// The sample as a systemd service of type notify: it recognizes its parent by the name "systemd", which a renamed shell has here,
+/// A host as a systemd service of type notify: it recognizes its parent by the name "systemd", which a renamed shell has here,
 /// and talks to a real notification socket.
 /// </summary>
 [Tier(Tier.CI)]
 public sealed class SystemdTests
 {
+    private static readonly string Daemon = Repository.Executable(Repository.Assets, "RpcNet.Daemon");
+
     [Fact(Timeout = 120_000)]
     public async Task Service_TellsSystemdWhenItIsReadyAndWhenItStops()
     {
@@ -73,13 +75,13 @@ public sealed class SystemdTests
     {
         var systemd = Path.Combine(folder.Path, "systemd");
         File.Copy("/bin/bash", systemd);
-        var start = new ProcessStartInfo(systemd, ["-c", "export MANAGERPID=$$; \"$0\" --role director >log 2>&1 & echo $!; wait $!", SampleProcess.Executable])
+        var start = new ProcessStartInfo(systemd, ["-c", "export MANAGERPID=$$; \"$0\" --role hub >log 2>&1 & echo $!; wait $!", Daemon])
         {
             WorkingDirectory = folder.Path,
         };
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
         start.Environment["NOTIFY_SOCKET"] = Path.Combine(folder.Path, "notify");
-        start.Environment["DIRECTOR_ADDR"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+        start.Environment["RpcNet__Listen__Address"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(folder.Path, "certs");
         return new ChildProcess(start);
     }

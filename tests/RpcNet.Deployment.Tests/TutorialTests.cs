@@ -26,51 +26,60 @@ public sealed class TutorialTests
         var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(10));
         Assert.True(code == 0, printed);
         Assert.Contains("tasks lost / done twice      0 / 0", printed);
-        Assert.Matches(Engine.IsAvailable ? "\nprotocol +QUIC\r?\n" : "\nprotocol +TCP, because no QUIC library", printed);
+        Assert.Matches(Engine.IsAvailable ? "\nprotocol +QUIC\r?\n" : "\nprotocol +TCP", printed);
     }
 
     [Fact]
     [Tier(Tier.CI)]
-    public async Task CommandsOfTheSamplesReadme_InFourTerminals_ShareTheTasks()
+    public async Task CommandsOfThePage_InFourTerminals_ShareTheTasks()
     {
         Engine.Require();
         using var folder = new TempFolder();
-        var readme = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples/ClusterTutorial/README.md"));
-        foreach (var port in new[] { 61000, 62001, 62002 })
-        {
-            readme = readme.Replace($":{port} ", $":{Ports.Find()} ", StringComparison.Ordinal);
-        }
-
-        var commands = readme.Split('\n').Where(static line => line.StartsWith("dotnet run")).ToArray();
-        Assert.Equal(4, commands.Length);
+        var commands = ReadCommandsOfThePage();
         await using var director = SampleProcess.StartCommand(commands[0], folder.Path);
         await using var first = SampleProcess.StartCommand(commands[1], folder.Path);
         await using var second = SampleProcess.StartCommand(commands[2], folder.Path);
         await using var client = SampleProcess.StartCommand(commands[3], folder.Path);
 
-        await director.ExpectAsync("Node worker-a joined", 120);
+        await director.ExpectAsync("Worker pool status: 2 workers available", 120);
         await client.ExpectAsync("completed by worker: worker-a", 120);
         await client.ExpectAsync("completed by worker: worker-b", 120);
     }
 
     [Fact]
+    [Tier(Tier.Nightly)]
+    public async Task Client_ItsLastWorkerIsKilledAndAnotherStarts_Continues()
+    {
+        Engine.Require();
+        using var folder = new TempFolder();
+        var address = ("DIRECTOR_ADDR", $"127.0.0.1:{Ports.Find()}");
+        await using var director = SampleProcess.Start("director", folder.Path, address);
+        await using var client = SampleProcess.Start("client", folder.Path, address);
+        await using (var first = StartWorker("a"))
+        {
+            await client.ExpectAsync("completed by worker: a", 120);
+        }
+
+        await director.ExpectAsync("Node a failed");
+        await client.ExpectAsync("❌ Task task-");
+        await using var second = StartWorker("b");
+        await client.ExpectAsync("completed by worker: b", 120);
+
+        SampleProcess StartWorker(string label) => SampleProcess.Start(
+            "worker", folder.Path, address, ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", label));
+    }
+
+    [Fact]
     [Tier(Tier.CI)]
-    public async Task DirectorTarget_AgainstTheNarratedDirector_ReachesAWorker()
+    public async Task Role_NotOnTheCommandLine_ComesFromAppsettings()
     {
         Engine.Require();
         using var folder = new TempFolder();
         var address = $"127.0.0.1:{Ports.Find()}";
-        await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
-        await using var worker = SampleProcess.Start(
-            "worker", folder.Path, ("DIRECTOR_ADDR", address), ("WORKER_ADDR", "127.0.0.1:0"), ("WORKER_LABEL", "a"));
-        await director.ExpectAsync("Node a joined");
 
-        // Client.cs has the target director:ADDRESS?role=worker.
-        await using var client = SampleProcess.StartCommand(
-            $"dotnet run --no-build -e DIRECTOR_ADDR={address} -- --plain --role client", folder.Path);
+        await using var process = SampleProcess.StartCommand($"dotnet run --no-build -e DIRECTOR_ADDR={address}", folder.Path);
 
-        await client.ExpectAsync("completed by worker: a", 60);
-        Assert.DoesNotContain("Client requesting worker assignment", director.Output);
+        await process.ExpectAsync($"Director ready - listening on {address}", 120);
     }
 
     [Fact]
@@ -86,7 +95,7 @@ public sealed class TutorialTests
         Assert.False(worker.HasExited, worker.Output);
 
         await using var late = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", director));
-        await late.ExpectAsync("Node early joined");
+        await late.ExpectAsync("- early at 127.0.0.1:");
         await worker.ExpectAsync("Worker 'early' is running and ready to handle requests");
     }
 
@@ -111,7 +120,7 @@ public sealed class TutorialTests
         await using var director = SampleProcess.Start("director", folder.Path, InProduction("director"));
         await using var worker = SampleProcess.Start(
             "worker", folder.Path, [.. InProduction("worker"), ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", "a")]);
-        await director.ExpectAsync("Node a joined");
+        await director.ExpectAsync("- a at 127.0.0.1:");
 
         await using var client = SampleProcess.Start("client", folder.Path, InProduction("client"));
         await worker.ExpectAsync("[a] Processing task: task-1");
@@ -128,7 +137,7 @@ public sealed class TutorialTests
         await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
         await using var worker = SampleProcess.Start(
             "worker", folder.Path, ("DIRECTOR_ADDR", address), ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", "leaver"));
-        await director.ExpectAsync("Node leaver joined");
+        await director.ExpectAsync("- leaver at 127.0.0.1:");
         await worker.ExpectAsync("Worker 'leaver' is running and ready to handle requests");
 
         worker.Interrupt();
@@ -138,33 +147,15 @@ public sealed class TutorialTests
         Assert.DoesNotContain("Node leaver failed", director.Output);
     }
 
-    [Fact]
-    [Tier(Tier.Nightly)]
-    public async Task Director_WhileACallRuns_PrintsOneConnectionAndZeroAfterwards()
+    /// <summary>The four commands that start the cluster, with free ports.</summary>
+    private static string[] ReadCommandsOfThePage()
     {
-        Engine.Require();
-        using var folder = new TempFolder();
-        var address = $"127.0.0.1:{Ports.Find()}";
-        await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
-        await using var worker = SampleProcess.Start(
-            "worker",
-            folder.Path,
-            ("DIRECTOR_ADDR", address),
-            ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"),
-            ("WORKER_LABEL", "busy"),
-            ("WORK_TIME_MS", "15000"));
-        await director.ExpectAsync("busy at 127.0.0.1:");
-        Assert.Contains("(0 connections)", director.Output);
-        await using (var client = SampleProcess.Start("client", folder.Path, ("DIRECTOR_ADDR", address)))
-        {
-            await worker.ExpectAsync("[busy] Processing task: task-1");
-
-            // The pool is printed every ten seconds, and the call runs for fifteen.
-            await director.ExpectAsync("(1 connections)");
-        }
-
-        // The client was killed in the middle of its call.
-        var printed = director.LineCount;
-        await director.ExpectAsync("(0 connections)", 40, printed);
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs/get-started/tutorial.md"))
+            .Replace("dotnet run --no-build ", $"dotnet run --no-build -e DIRECTOR_ADDR=127.0.0.1:{Ports.Find()} ", StringComparison.Ordinal)
+            .Replace(":62001 ", $":{Ports.Find()} ", StringComparison.Ordinal)
+            .Replace(":62002 ", $":{Ports.Find()} ", StringComparison.Ordinal);
+        var commands = page.Split('\n').Where(static line => line.StartsWith("dotnet run --no-build")).ToArray();
+        Assert.Equal(4, commands.Length);
+        return commands;
     }
 }

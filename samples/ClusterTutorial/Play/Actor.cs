@@ -92,7 +92,10 @@ internal sealed class Actor : IDisposable
     /// <summary>Ends the process at once, as a crash would.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>Asks the process to stop (see <see cref="InputWatcher"/>).</summary>
+    /// <summary>Asks the process to print the protocols of its connections (see <see cref="RemoteControl"/>).</summary>
+    public void AskForProtocols() => _process.StandardInput.WriteLine();
+
+    /// <summary>Asks the process to stop (see <see cref="RemoteControl"/>).</summary>
     public void AskToStop() => _process.StandardInput.Close();
 
     /// <summary>Asks the process to stop, and kills it if it doesn't.</summary>

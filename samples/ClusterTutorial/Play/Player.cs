@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace ClusterTutorial.Play;
 
@@ -8,6 +9,7 @@ internal static class Player
     /// <returns>The exit code: 0, 1 for a failure, 2 for a wrong argument, or 130 after Ctrl+C.</returns>
     public static async Task<int> RunAsync(string[] arguments)
     {
+        Console.OutputEncoding = Encoding.UTF8;
         if (PlayOptions.Parse(arguments) is not { } options)
         {
             var asks = arguments.Intersect(["--help", "-h"]).Any();

@@ -21,6 +21,9 @@ internal sealed class Stage : IAsyncDisposable
         ["worker-b"] = Ports.Choose("WORKER_B_PORT", 62002),
     };
 
+    /// <summary>What the processes have printed, including those that have ended.</summary>
+    public IEnumerable<Line> Lines => _actors.SelectMany(static a => a.Lines);
+
     /// <exception cref="PlayException">The build has failed.</exception>
     public static async Task BuildToolAsync(CancellationToken cancellationToken)
     {
@@ -44,7 +47,7 @@ internal sealed class Stage : IAsyncDisposable
                 ["DIRECTOR_ADDR"] = Addresses["director"],
                 ["WORKER_ADDR"] = role == "worker" ? Addresses[name] : "",
                 ["WORKER_LABEL"] = name,
-                [InputWatcher.Variable] = "true",
+                [RemoteControl.Variable] = "true",
             },
         };
         _actors.Add(new Actor(name, start));

@@ -6,7 +6,9 @@ namespace ClusterTutorial.Play;
 internal sealed class Story(Stage stage, PlayOptions options, CancellationToken cancellationToken)
 {
     private const string CompletedBy = "completed by worker: ";
-    private const string ConnectionsUse = "Connections use ";
+    private const string Processing = "Processing task: ";
+    private const string Victim = "worker-a";
+    private const string Survivor = "worker-b";
     private const string DashboardAddress = "http://127.0.0.1:";
 
     private static readonly TimeSpan ResumeLimit = TimeSpan.FromSeconds(3);
@@ -24,16 +26,15 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
     public async Task<bool> PlayAsync()
     {
         var began = Now;
-        var victim = await StartAsync();
-        var other = victim == "worker-a" ? "worker-b" : "worker-a";
-        var (resumed, detected) = await KillAsync(victim, other);
-        var rejoined = await RestartAsync(victim);
-        await StopAsync(other, victim);
-        var tally = await CountAsync(victim);
+        var protocols = await StartAsync();
+        var (resumed, detected) = await KillAsync();
+        var rejoined = await RestartAsync();
+        await StopAsync();
+        var tally = await CountAsync();
 
         Say("Summary");
         Console.WriteLine($"""
-            protocol                     {string.Join(" | ", FindProtocols())}
+            protocol                     {protocols}
             expected events seen         {_seen}, missing 0
             client works again after     {resumed.TotalSeconds:0.000} s
             director reports failure     {detected.TotalSeconds:0.000} s after the kill
@@ -50,21 +51,21 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
         Console.WriteLine(failure is null ? "The tutorial ran as told." : $"FAILED: {failure}");
         if (failure is null && options.Keeps)
         {
-            await KeepAsync(other);
+            await KeepAsync();
         }
 
         return failure is null;
     }
 
-    /// <returns>The worker that the client uses.</returns>
+    /// <returns>The protocols of the client's connections.</returns>
     private async Task<string> StartAsync()
     {
         Say("Starting the director, two workers and a client");
         Start("director", "director");
         await ExpectAsync("director", $"Director ready - listening on {stage.Addresses["director"]}");
-        Start("worker-a", "worker");
-        Start("worker-b", "worker");
-        foreach (var worker in (string[])["worker-a", "worker-b"])
+        Start(Victim, "worker");
+        Start(Survivor, "worker");
+        foreach (var worker in (string[])[Victim, Survivor])
         {
             await ExpectAsync(worker, $"Worker '{worker}' is running and ready to handle requests");
             await ExpectAsync("director", $"{worker} at {stage.Addresses[worker]}");
@@ -79,68 +80,61 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
         }
 
         Start("client", "client");
-        await ExpectAsync("client", "Connected to director");
-        await ExpectAsync("client", "Director assigned worker at 127.0.0.1:");
-        await ExpectAsync("client", "Direct connection established");
-        return (await ExpectAsync("client", $"Task task-2 {CompletedBy}")).After(CompletedBy);
+        await ExpectAsync("client", CompletedBy + Victim);
+        await ExpectAsync("client", CompletedBy + Survivor);
+        _actors["client"].AskForProtocols();
+        return (await ExpectAsync("client", RemoteControl.ConnectionsUse)).After(RemoteControl.ConnectionsUse);
     }
 
-    private async Task<(TimeSpan Resumed, TimeSpan Detected)> KillAsync(string victim, string other)
+    private async Task<(TimeSpan Resumed, TimeSpan Detected)> KillAsync()
     {
-        Say($"Scenario 1: killing {victim} while it processes a task");
-        await ExpectAsync(victim, "Processing task: ", Now);
+        Say($"Scenario 1: killing {Victim} while it processes a task");
+        var task = (await ExpectAsync(Victim, Processing, Now)).After(Processing);
         var killed = Now;
-        _actors[victim].Kill();
-        await ExpectAsync("client", "Worker failed", killed);
-        await ExpectAsync("client", $"Director assigned worker at {stage.Addresses[other]}", killed);
-        var resumed = await ExpectAsync("client", CompletedBy + other, killed);
-        var detected = await ExpectAsync("director", $"Node {victim} failed", killed);
+        _actors[Victim].Kill();
+        await ExpectAsync("client", $"Task {task} {CompletedBy}");
+        var resumed = await ExpectAsync("client", CompletedBy + Survivor, killed);
+        var detected = await ExpectAsync("director", $"Node {Victim} failed", killed);
         await ExpectAsync("director", "Worker pool status: 1 workers available", killed);
         return (Stopwatch.GetElapsedTime(killed, resumed.Timestamp), Stopwatch.GetElapsedTime(killed, detected.Timestamp));
     }
 
-    private async Task<TimeSpan> RestartAsync(string victim)
+    private async Task<TimeSpan> RestartAsync()
     {
-        Say($"Scenario 2: restarting {victim}");
+        Say($"Scenario 2: restarting {Victim}");
         var restarted = Now;
-        Start(victim, "worker");
-        await ExpectAsync(victim, $"Worker '{victim}' is running and ready to handle requests");
-        var joined = await ExpectAsync("director", $"Node {victim} joined", restarted);
+        Start(Victim, "worker");
+        await ExpectAsync(Victim, $"Worker '{Victim}' is running and ready to handle requests");
+        var joined = await ExpectAsync("director", $"Node {Victim} joined", restarted);
         await ExpectAsync("director", "Worker pool status: 2 workers available", restarted);
         return Stopwatch.GetElapsedTime(restarted, joined.Timestamp);
     }
 
-    private async Task StopAsync(string other, string victim)
+    private async Task StopAsync()
     {
-        Say($"Stopping {other} as Ctrl+C does: it leaves, and {victim} is used again");
+        Say($"Stopping {Survivor} as Ctrl+C does: it leaves, and {Victim} gets all tasks");
         var stopped = Now;
-        _actors[other].AskToStop();
-        await ExpectAsync("director", $"Node {other} left", stopped);
-        await ExpectAsync("client", $"Director assigned worker at {stage.Addresses[victim]}", stopped);
-        await ExpectAsync("client", CompletedBy + victim, stopped);
+        _actors[Survivor].AskToStop();
+        await ExpectAsync("director", $"Node {Survivor} left", stopped);
+        await ExpectAsync("client", CompletedBy + Victim, stopped);
     }
 
-    private async Task<Tally> CountAsync(string worker)
+    private async Task<Tally> CountAsync()
     {
         // The client sends one task at a time, so none is in flight right after one is done.
-        var last = await ExpectAsync("client", CompletedBy + worker, Now);
+        var last = await ExpectAsync("client", CompletedBy + Victim, Now);
         if (!options.Keeps)
         {
             await _actors["client"].StopAsync();
         }
 
-        return Tally.Of(_actors["client"].Lines.Where(l => l.Timestamp <= last.Timestamp));
+        return Tally.Of(stage.Lines.Where(l => l.Timestamp <= last.Timestamp));
     }
 
-    private IEnumerable<string> FindProtocols() => _actors["client"].Lines
-        .Where(static l => l.Text.Contains(ConnectionsUse, StringComparison.Ordinal))
-        .SelectMany(static l => l.After(ConnectionsUse).Split(" | "))
-        .Distinct();
-
-    private async Task KeepAsync(string stopped)
+    private async Task KeepAsync()
     {
-        await _actors[stopped].StopAsync();
-        Start(stopped, "worker");
+        await _actors[Survivor].StopAsync();
+        Start(Survivor, "worker");
         stage.Silence();
         Say("The cluster goes on until Ctrl+C. Drain a worker in the dashboard, and watch where the calls go:");
 

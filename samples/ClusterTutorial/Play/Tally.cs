@@ -7,12 +7,13 @@ internal sealed partial record Tally(int Issued, int Done, int Lost, int IssuedT
 {
     public bool IsExact => Lost == 0 && IssuedTwice == 0 && DoneTwice == 0;
 
-    /// <param name="output">The client's lines.</param>
+    /// <param name="output">The lines of the client and the workers.</param>
     public static Tally Of(IEnumerable<Line> output)
     {
         var text = string.Join('\n', output.Select(static l => l.Text));
         var (issued, done) = (FindIds(Sending(), text), FindIds(Completed(), text));
-        return new(issued.Count, done.Count, issued.Except(done).Count(), CountRepeated(issued), CountRepeated(done), SendingAgain().Count(text));
+        var sentAgain = CountRepeated(FindIds(Processing(), text));
+        return new(issued.Count, done.Count, issued.Except(done).Count(), CountRepeated(issued), CountRepeated(done), sentAgain);
     }
 
     private static List<string> FindIds(Regex pattern, string text) => [.. pattern.Matches(text).Select(static m => m.Groups[1].Value)];
@@ -25,6 +26,6 @@ internal sealed partial record Tally(int Issued, int Done, int Lost, int IssuedT
     [GeneratedRegex(@"Task (task-\d+) completed")]
     private static partial Regex Completed();
 
-    [GeneratedRegex("Sending task again: ")]
-    private static partial Regex SendingAgain();
+    [GeneratedRegex(@"Processing task: (task-\d+)")]
+    private static partial Regex Processing();
 }

@@ -4,11 +4,11 @@ using RpcNet.Hosting;
 
 namespace RpcNet.Deployment.Tests.Hosts;
 
-/// <summary>The tutorial, with its worker in an office whose router lets nothing in.</summary>
+/// <summary>A cluster whose worker is an agent in an office whose router lets nothing in.</summary>
 [Tier(Tier.CI)]
 public sealed class AgentTests
 {
-    private const string Directors = "10.42.0.1:61000,10.42.0.2:61000";
+    private const string Hubs = "10.42.0.1:61000,10.42.0.2:61000";
     private const string Accepted = "Accepted the agent worker-1 from 10.42.0.254";
 
     [Theory]
@@ -19,14 +19,14 @@ public sealed class AgentTests
         await Requirements.CheckAsync();
         var name = $"{NetworkNamespace.OwnPrefix}nat{protocol}";
         var folder = Path.Combine(Requirements.Folder, name);
-        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "tutorial");
+        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "office");
         await using var network = await HostNetwork.CreateAsync($"{name}-", IpVersions.V4);
         var office = await network.AddAsync("worker-1", 9);
         await network.HideAsync(office, dropsUdp: protocol == "tcp");
-        await using var first = Start(await network.AddAsync("a", 1), "director");
-        await using var second = Start(await network.AddAsync("b", 2), "director");
-        await using var client = Start(await network.AddAsync("client", 3), "client");
-        await using var worker = Start(office, "worker");
+        await using var first = Start(await network.AddAsync("a", 1), "hub");
+        await using var second = Start(await network.AddAsync("b", 2), "hub");
+        await using var client = Start(await network.AddAsync("client", 3), "caller");
+        await using var worker = Start(office, "agent");
         await AssertClosedAsync(office, first.Host);
 
         // While the cluster forms, a member without the quorum asks the worker to move.
@@ -45,7 +45,7 @@ public sealed class AgentTests
 
         string LastStay() => worker.Log.Split("through the member at ")[^1];
 
-        Pod Start(NetworkHost host, string role) => StartTutorial(host, role, Directors, folder, authority);
+        Pod Start(NetworkHost host, string role) => StartDaemon(host, role, Hubs, folder, authority);
     }
 
     [Fact]
@@ -54,30 +54,30 @@ public sealed class AgentTests
         await Requirements.CheckAsync();
         var name = $"{NetworkNamespace.OwnPrefix}service";
         var folder = Path.Combine(Requirements.Folder, name);
-        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "tutorial");
+        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "office");
         await using var network = await HostNetwork.CreateAsync($"{name}-", IpVersions.V4);
-        await using var director = StartTutorial(await network.AddAsync("a", 1), "director", "10.42.0.1:61000", folder, authority);
-        await network.TranslateAsync("10.96.0.1", director.Host);
+        await using var hub = StartDaemon(await network.AddAsync("a", 1), "hub", "10.42.0.1:61000", folder, authority);
+        await network.TranslateAsync("10.96.0.1", hub.Host);
 
-        await using var worker = StartTutorial(await network.AddAsync("worker-1", 9), "worker", "10.96.0.1:61000", folder, authority);
+        await using var worker = StartDaemon(await network.AddAsync("worker-1", 9), "agent", "10.96.0.1:61000", folder, authority);
 
         await WaitAsync(worker, () => Count(worker, "through the member at ") > 0);
         Assert.True(Count(worker, "(tcp)") > 0 && Count(worker, "(quic)") == 0, worker.Log);
     }
 
-    private static Pod StartTutorial(NetworkHost host, string role, string directors, string folder, ClusterAuthority authority)
+    private static Pod StartDaemon(NetworkHost host, string role, string hubs, string folder, ClusterAuthority authority)
     {
         var home = Directory.CreateDirectory(Path.Combine(folder, host.Name, "etc")).Parent!.FullName;
         File.WriteAllText(Path.Combine(home, "etc", "hosts"), $"127.0.0.1 localhost\n{host.Address} {host.Name}\n");
-        (role == "worker" ? authority.IssueAgent(home, host.Name) : authority.IssueMember(home, host.Name)).Dispose();
-        return Pod.Start(host, Repository.Executable("samples", "ClusterTutorial"), home, new Dictionary<string, string>
+        (role == "agent" ? authority.IssueAgent(home, host.Name) : authority.IssueMember(home, host.Name)).Dispose();
+        return Pod.Start(host, Repository.Executable(Repository.Assets, "RpcNet.Daemon"), home, new Dictionary<string, string>
         {
             ["DOTNET_ENVIRONMENT"] = "Production",
             ["ROLE"] = role,
-            ["AGENTS"] = "true",
+            ["RpcNet__Cluster__ClusterName"] = "office",
             ["RpcNet__Certificates__Directory"] = home,
             ["RpcNet__Listen__Address"] = $"{host.Address}:61000",
-            [role == "director" ? "RpcNet__Cluster__Seeds" : "DIRECTOR_ADDR"] = directors,
+            [role == "agent" ? "Hubs" : "RpcNet__Cluster__Seeds"] = hubs,
         });
     }
 

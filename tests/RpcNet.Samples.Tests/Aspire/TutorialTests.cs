@@ -20,7 +20,7 @@ public sealed class TutorialTests
 
         Assert.Contains("gets no new calls", await app.RunAsync(other, "drain"));
         await app.RunAsync(used, "kill");
-        await NextAsync(client, "Failed to get worker");
+        await NextAsync(client, "❌ Task");
 
         await app.RunAsync(other, "resume");
         Assert.Equal(other, await NextWorkerAsync(client));

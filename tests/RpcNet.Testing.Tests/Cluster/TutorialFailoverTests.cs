@@ -1,4 +1,4 @@
-using ClusterTutorial.Extras;
+using ClusterTutorial;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -35,15 +35,15 @@ public sealed class TutorialFailoverTests
             ConfigureServices = static services => services.AddRpcNet()
                 .AddFilter(static (_, _) => throw new RpcFaultException(RpcStatusCode.Internal, "Broken.")),
         };
-        cluster.Add("director", Role("director", log));
-        cluster.Add("worker-a", Role("worker", log), failing);
-        cluster.Add("worker-b", Role("worker", log), failing);
-        cluster.Add("client", Role("client", log), new RpcTestNodeOptions { Settings = { ["DIRECTOR_ADDR"] = "director:61000" } });
+        cluster.Add("director", Role(Director.Configure, log));
+        cluster.Add("worker-a", Role(Worker.Configure, log), failing);
+        cluster.Add("worker-b", Role(Worker.Configure, log), failing);
+        cluster.Add("client", Role(ClusterTutorial.Client.Configure, log), new RpcTestNodeOptions { Settings = { ["DIRECTOR_ADDR"] = "director:61000" } });
         await cluster.StartAsync();
 
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-        Assert.InRange(log.Count("Worker failed"), 2, 20);
+        Assert.InRange(log.Count("❌ Task"), 2, 20);
     }
 
     [Fact]
@@ -51,9 +51,9 @@ public sealed class TutorialFailoverTests
     {
         var log = new LogLines();
         await using var cluster = new RpcTestCluster();
-        cluster.Add("director", Role("director", log));
-        cluster.Add("worker-a", Role("worker", log));
-        cluster.Add("client", Role("client", log), new RpcTestNodeOptions { Settings = { ["DIRECTOR_ADDR"] = "director:61000" } });
+        cluster.Add("director", Role(Director.Configure, log));
+        cluster.Add("worker-a", Role(Worker.Configure, log));
+        cluster.Add("client", Role(ClusterTutorial.Client.Configure, log), new RpcTestNodeOptions { Settings = { ["DIRECTOR_ADDR"] = "director:61000" } });
         await cluster.StartAsync();
         await cluster.AdvanceUntilAsync(() => log.Has("Task task-1 completed"), TimeSpan.FromSeconds(10));
 
@@ -64,60 +64,43 @@ public sealed class TutorialFailoverTests
         Assert.Equal(2, log.Count("Processing task: task-1"));
     }
 
-    [Fact]
-    public async Task Director_WithAnotherStrategy_PrintsIt()
-    {
-        var log = new LogLines();
-        await using var cluster = new RpcTestCluster();
-        var options = new RpcTestNodeOptions { Settings = { ["RpcNet:Cluster:Balancing:Strategy"] = "RoundRobin" } };
-        cluster.Add("director", Role("director", log), options);
-
-        await cluster.StartAsync();
-
-        Assert.EndsWith("RoundRobin", log.Last("Load balancing strategy"));
-    }
-
     // snippet: failover
     private static async Task PlayAsync()
     {
         var log = new LogLines();
         await using var cluster = new RpcTestCluster();
-        cluster.Add("director", Role("director", log));
-        cluster.Add("worker-a", Role("worker", log));
-        cluster.Add("worker-b", Role("worker", log));
-        cluster.Add("client", Role("client", log), new RpcTestNodeOptions
+        cluster.Add("director", Role(Director.Configure, log));
+        cluster.Add("worker-a", Role(Worker.Configure, log));
+        cluster.Add("worker-b", Role(Worker.Configure, log));
+        cluster.Add("client", Role(ClusterTutorial.Client.Configure, log), new RpcTestNodeOptions
         {
             Settings = { ["DIRECTOR_ADDR"] = "director:61000" },
         });
         await cluster.StartAsync();
 
-        // The first task is done: by whom?
-        await cluster.AdvanceUntilAsync(() => log.Has("Task task-1 completed"), TimeSpan.FromSeconds(10));
-        var (first, second) = log.Has("completed by worker: worker-a") ? ("worker-a", "worker-b") : ("worker-b", "worker-a");
-
-        // SIGKILL: the client works again within three seconds, and the director hears of it within eight.
+        // SIGKILL in the middle of a task: the other worker does that task, and the director reports the failure.
+        await cluster.AdvanceUntilAsync(() => log.Has("Processing task: task-1"), TimeSpan.FromSeconds(10));
+        var (first, second) = log.Has("[worker-a] Processing") ? ("worker-a", "worker-b") : ("worker-b", "worker-a");
         await cluster.KillAsync(first);
-        await cluster.AdvanceUntilAsync(() => log.Has($"completed by worker: {second}"), TimeSpan.FromSeconds(3));
+        await cluster.AdvanceUntilAsync(() => log.Has($"task-1 completed by worker: {second}"), TimeSpan.FromSeconds(3));
         await cluster.AdvanceUntilAsync(() => log.Has($"Node {first} failed"), TimeSpan.FromSeconds(5));
 
-        // Restarted, it joins again, and takes over when the other one leaves.
+        // Restarted, the worker joins again, and takes over when the other worker leaves.
         await cluster.StartAsync(first);
         await cluster.AdvanceUntilAsync(() => log.Last("Worker pool status").Contains("2 workers"), TimeSpan.FromSeconds(5));
-        var before = log.Count($"completed by worker: {first}");
         await cluster.StopAsync(second);
-        await cluster.AdvanceUntilAsync(() => log.Count($"completed by worker: {first}") > before, TimeSpan.FromSeconds(5));
+        await cluster.AdvanceUntilAsync(() => log.Has($"completed by worker: {first}"), TimeSpan.FromSeconds(5));
 
         // No task was lost, none was done twice.
         var done = log.Count("completed by worker: ");
         Assert.Equal(Enumerable.Range(1, done), log.Numbers(@"Task task-(\d+) completed"));
     }
 
-    private static Action<HostApplicationBuilder> Role(string role, LogLines log) => builder =>
+    private static Action<HostApplicationBuilder> Role(Action<HostApplicationBuilder> configure, LogLines log) => builder =>
     {
-        builder.Configuration["Role"] = role;
         builder.Configuration["RpcNet:Cluster:Tags:label"] = builder.Environment.ApplicationName;
         builder.Logging.AddProvider(log);
-        TutorialApplication.Configure(builder);
+        configure(builder);
     };
 
     // end snippet

@@ -7,6 +7,7 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using RpcNet.Cluster;
 using RpcNet.Testing;
+using Serilog;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Aot.Hosted;
@@ -21,6 +22,7 @@ internal static class Packages
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
         Configure(builder, "Cluster:Tags:role=web");
         builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSerilog(static logging => logging.MinimumLevel.Warning().WriteTo.Console(formatProvider: null));
         builder.Services.AddRpcNet().AddCluster().AddService<IVault, Guarded>().AddChatClient("echo", static _ => new EchoModel())
             .AddJwtBearer(static o => o.TokenValidationParameters = new() { ValidIssuer = "i", ValidAudience = "a", IssuerSigningKey = Key });
         builder.Services.AddFusionCache().WithRpcNetBackplane();

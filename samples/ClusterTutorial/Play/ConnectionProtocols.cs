@@ -1,13 +1,11 @@
 using System.Diagnostics.Metrics;
-using RpcNet.Transports;
-using RpcNet.Transports.Ngtcp2;
 
-namespace ClusterTutorial.Roles;
+namespace ClusterTutorial.Play;
 
 /// <summary>Reads from RpcNet's metrics whether the open connections use QUIC or TCP.</summary>
 internal static class ConnectionProtocols
 {
-    /// <returns>"QUIC", or "TCP" with the reason: one entry for each kind of connection.</returns>
+    /// <returns>"QUIC", or "TCP" with a hint at the reason: one entry for each kind of connection.</returns>
     public static SortedSet<string> Describe()
     {
         var found = new SortedSet<string>(StringComparer.Ordinal);
@@ -43,12 +41,6 @@ internal static class ConnectionProtocols
             return $"TCP, because QUIC didn't connect ({failure})";
         }
 
-        if (Ngtcp2Transport.IsSupported || SystemNetQuicTransport.IsSupported)
-        {
-            return "TCP, because RpcNet:Transport:Engine is Tcp";
-        }
-
-        var reason = OperatingSystem.IsLinux() ? Ngtcp2Transport.UnsupportedReason : SystemNetQuicTransport.UnsupportedReason;
-        return $"TCP, because no QUIC library can be loaded. {reason}";
+        return "TCP. To use QUIC, see docs/operate/quic.md.";
     }
 }
