@@ -19,7 +19,8 @@ public sealed class ToolPageTests
     private const string Formats = """
         ## JSON arguments
 
-        Names are case-insensitive, and omitted optional values get their defaults.
+        Names are case-insensitive, and omitted optional values get their defaults. Files and piped input must be UTF-8, or have a
+        byte order mark.
 
         | Type | Examples |
         |---|---|

@@ -11,7 +11,7 @@ internal static class ConsoleEncoding
     /// </summary>
     public static bool NeedsAsciiJson { get; private set; }
 
-    /// <summary>Call it before the console is used. Redirected input is left to <see cref="PipedInput"/>.</summary>
+    /// <summary>Call it before the console is used. Redirected input is left to <see cref="TextInput"/>.</summary>
     public static void Choose()
     {
         if (Console.IsOutputRedirected && !KeepsStrings(Console.Out))

@@ -17,7 +17,7 @@ internal sealed class ToolConsole : InvocationConfiguration
     {
         if (Console.IsInputRedirected)
         {
-            return new PipedInput(Console.OpenStandardInput());
+            return TextInput.Open(Console.OpenStandardInput());
         }
 
         return OperatingSystem.IsWindows() ? new TypedInput(Console.In) : Console.In;

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using RpcNet.Cli.Commands;
 using RpcNet.Descriptions;
 using RpcNet.Descriptions.Internal;
-using RpcNet.Input;
 
 namespace RpcNet.Cli.Services;
 
@@ -74,8 +74,21 @@ internal sealed class JsonInput(RpcMethodDescription method, ToolConsole console
             throw new UsageException($"'@{file}' must name a file, such as @order.json.");
         }
 
-        var text = TextFile.Decode(await File.ReadAllBytesAsync(file, cancellationToken).ConfigureAwait(false));
-        return text.IsValid ? text.Value : throw new UsageException($"{file}: {text.Problem}.");
+        using var reader = TextInput.Open(File.OpenRead(file));
+        return await ReadTextAsync(reader.ReadToEnd, file, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reading from a terminal can't be cancelled, so a cancelled read is left behind.</summary>
+    private static async Task<T> ReadTextAsync<T>(Func<T> read, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Task.Run(read, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw new UsageException($"{name} isn't valid UTF-8. Save the text as UTF-8.");
+        }
     }
 
     private ReadOnlyMemory<byte>? ConvertLine(string line, int number)
@@ -101,10 +114,15 @@ internal sealed class JsonInput(RpcMethodDescription method, ToolConsole console
         return payload;
     }
 
-    /// <summary>Reading from a terminal can't be cancelled, so a cancelled read is left behind.</summary>
     private async Task<string?> ReadInputAsync(Func<string?> read, CancellationToken cancellationToken)
     {
-        var text = await Task.Run(read, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return console.Input is not PipedInput && GarbledText.Explain(text ?? "", "The input") is { } complaint ? throw new UsageException(complaint) : text;
+        var text = await ReadTextAsync(read, "The input", cancellationToken).ConfigureAwait(false);
+        var isTyped = console.Input is not StreamReader;
+        if (isTyped && GarbledText.Explain(text ?? "", "The input") is { } complaint)
+        {
+            throw new UsageException(complaint);
+        }
+
+        return text;
     }
 }

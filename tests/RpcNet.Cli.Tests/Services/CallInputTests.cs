@@ -48,20 +48,21 @@ public sealed class CallInputTests(ValuesServer server) : IClassFixture<ValuesSe
             {
                 var lines = Enumerable.Range(0, random.Next(1, 5)).Select(_ => "1" + string.Concat(random.GetItems(letters, random.Next(6)))).ToList();
                 var end = random.Next(2) == 0 ? "\n" : "\r\n";
-                var mark = encoding is UTF32Encoding || random.Next(2) == 0 ? encoding.GetPreamble() : [];
-                using var input = new PipedInput(new MemoryStream([.. mark, .. encoding.GetBytes(string.Join(end, lines) + (random.Next(2) == 0 ? end : ""))]));
+                var mark = encoding is not UTF8Encoding || random.Next(2) == 0 ? encoding.GetPreamble() : [];
+                using var input = TextInput.Open(new MemoryStream([.. mark, .. encoding.GetBytes(string.Join(end, lines) + (random.Next(2) == 0 ? end : ""))]));
                 Assert.Equal([.. lines, null], Enumerable.Range(0, lines.Count + 1).Select(_ => input.ReadLine()).ToList());
             }
         }
     }
 
     [Fact]
-    public async Task Text_ThatIsNotUtf8_IsRefusedWithItsLine()
+    public async Task Text_ThatIsNotUtf8_IsRefused()
     {
         var json = Encoding.Latin1.GetBytes("{\n\"name\":\"Müller\"}");
-        AssertRefused("a.json: line 2 isn't valid UTF-8", await CallAsync("Purge", [await SaveAsync(json)]));
-        AssertRefused("The input: line 2 isn't valid UTF-8", await CallAsync("Purge", ["-"], json));
-        AssertRefused("The input: line 3 isn't valid UTF-8", await CallAsync("Collect", [], Encoding.Latin1.GetBytes("{}\n\n{\"text\":\"Müller\"}")));
+        AssertRefused("a.json isn't valid UTF-8", await CallAsync("Purge", [await SaveAsync(json)]));
+        AssertRefused("a.json isn't valid UTF-8", await CallAsync("Purge", [await SaveAsync([0xEF, 0xBB, 0xBF, .. json])]));
+        AssertRefused("The input isn't valid UTF-8", await CallAsync("Purge", ["-"], json));
+        AssertRefused("The input isn't valid UTF-8", await CallAsync("Collect", [], Encoding.Latin1.GetBytes("{}\n\n{\"text\":\"Müller\"}")));
         AssertRefused("Argument 4 isn't valid UTF-8", await CallAsync("Purge", [Encoding.UTF8.GetString(json)]));
     }
 
@@ -110,7 +111,7 @@ public sealed class CallInputTests(ValuesServer server) : IClassFixture<ValuesSe
 
     private async Task<ToolResult> CallAsync(string method, string[] arguments, byte[]? input = null)
     {
-        using var piped = new PipedInput(new MemoryStream(input ?? []));
+        using var piped = TextInput.Open(new MemoryStream(input ?? []));
         var result = await Tool.RunAsync(["call", server.Address, $"tests.v1.Values/{method}", .. arguments], piped);
         return new(result.Code, result.Output.TrimEnd(), result.Errors.ReplaceLineEndings("\n").TrimEnd());
     }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using RpcNet.Input;
 
 namespace RpcNet.Core.Tests.Input;
@@ -56,10 +55,6 @@ public sealed class RefusalTests
     [InlineData("$(POD_IP):1", "wasn't replaced")]
     [InlineData("a:1,b:1", "not a list")]
     public void Address(string text, string cause) => Assert.Contains(cause, AddressText.Read(text).Problem, StringComparison.Ordinal);
-
-    [Fact]
-    public void TextFile_InCodePage_NamesLine() =>
-        Assert.StartsWith("line 2 isn't valid UTF-8", TextFile.Decode(Encoding.Latin1.GetBytes("{\r\n\"Müller\"\r\n}")).Problem, StringComparison.Ordinal);
 
     /// <summary>No text makes a reader throw, and a text that .NET's parsers read keeps its value.</summary>
     [Fact]

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using System.Xml;
 using RpcNet.Balancing;
 using RpcNet.Input;
@@ -124,14 +123,4 @@ public sealed class SpellingTests
     [InlineData("w1.example:7", "w1.example:7")]
     public void HostOrAddress_WithoutPort_HasPortZero(string text, string expected) =>
         Assert.Equal(expected, RpcNet.Resolvers.HostPort.Format(AddressText.ReadHostOrAddress(text).Value));
-
-    [Fact]
-    public void TextFile_AnyUnicodeEncoding_IsRead() => Habits.Check(random =>
-    {
-        var text = "{" + string.Concat(random.GetItems(["a", "ü", "\r\n", "語", "😀", "\uFFFD"], random.Next(20)));
-        var encoding = random.Pick(Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32);
-        var mark = encoding == Encoding.UTF32 || random.Next(2) == 0 ? encoding.GetPreamble() : [];
-
-        Assert.Equal(new(text), TextFile.Decode([.. mark, .. encoding.GetBytes(text)]));
-    });
 }
