@@ -72,7 +72,7 @@ internal static class CertificateFiles
         }
         catch (CryptographicException e)
         {
-            throw new RpcNetStartupException($"{setting}: the file holds no readable PEM certificate ({Sentence(e)}).", e);
+            throw new RpcNetStartupException($"{setting}: the file's certificates can't be read ({Sentence(e)}).", e);
         }
     }
 

@@ -122,7 +122,7 @@ internal sealed class IdentityFiles(RpcNetIdentityOptions options, string key, s
         (null, _) when keyFile.HasLegacyEncryption =>
             "the key is encrypted in OpenSSL's traditional format (PKCS #1), which .NET can't read; convert it to PKCS #8 with `openssl pkcs8 -topk8 -in old.key -out new.key`",
         (null, _) when keyFile.Bundle is not null => $"this is a PKCS #12 file, which contains the certificate too; set it as {key}:Path and remove KeyPath",
-        (null, _) => $"the file holds no private key; set {key}:KeyPath to the PEM file with the certificate's \"PRIVATE KEY\" block",
+        (null, _) => $"the file holds no private key in PEM; set {key}:KeyPath to the PEM file with the certificate's \"PRIVATE KEY\" block",
         ("OPENSSH PRIVATE KEY", _) => "the key is in OpenSSH's format; convert it with `ssh-keygen -p -m PKCS8 -f FILE`",
         (_, null) when HasPassword => $"the private key isn't encrypted, but {key}:Password is set; remove the password",
         (_, null) => $"the private key is encrypted; set {key}:Password",

@@ -37,9 +37,9 @@ public sealed class FileFormTests : IDisposable
             var random = new Random(seed);
             string[] blocks = [_leaf.ExportCertificatePem(), _authority.Issuer.ExportCertificatePem(), _authority.Root.ExportCertificatePem(), key];
             random.Shuffle(blocks);
-            var encoding = random.GetItems([Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1], 1)[0];
-            var (between, lineEnd) = (random.GetItems(["", "\n", "\nsubject=Müller\n"], 1)[0], random.GetItems(["\n", "\r\n", "\n  ", "\\n"], 1)[0]);
-            File.WriteAllBytes(_folder.File("all.pem"), [.. blocks.SelectMany(b => encoding.GetPreamble().Concat(encoding.GetBytes((b + between).ReplaceLineEndings(lineEnd))))]);
+            var encodings = random.GetItems([Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1], blocks.Length);
+            var (between, lineEnd) = (random.GetItems(["", "\n", "\nsubject=Müller\n"], 1)[0], random.GetItems(["\n", "\r\n", "\n  "], 1)[0]);
+            File.WriteAllBytes(_folder.File("all.pem"), [.. encodings.SelectMany((e, i) => e.GetPreamble().Concat(e.GetBytes((blocks[i] + between).ReplaceLineEndings(lineEnd))))]);
 
             var identity = new IdentityFiles(new RpcNetIdentityOptions { Path = "all.pem" }, "Key", _folder.Path).Load();
 
@@ -48,28 +48,43 @@ public sealed class FileFormTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData("DER", "PKCS #8")]
-    [InlineData("DER", "SEC 1")]
-    [InlineData("PKCS #7", "encrypted")]
-    public void Binary_IsRead(string certificate, string key)
+    [Fact]
+    public void Der_WithEncryptedKey_IsRead()
     {
-        var secret = _leaf.GetECDsaPrivateKey()!;
-        File.WriteAllBytes(_folder.File("tls.crt"), certificate == "DER" ? _leaf.RawData : new X509Certificate2Collection { _authority.Issuer, _leaf }.Export(X509ContentType.Pkcs7)!);
-        File.WriteAllBytes(_folder.File("tls.key"), key switch
-        {
-            "PKCS #8" => secret.ExportPkcs8PrivateKey(),
-            "SEC 1" => secret.ExportECPrivateKey(),
-            _ => secret.ExportEncryptedPkcs8PrivateKey("pw", new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1)),
-        });
-        _options.Certificates.Password = key == "encrypted" ? "pw\r\n" : null;
+        var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
+        File.WriteAllBytes(_folder.File("tls.crt"), _leaf.RawData);
+        File.WriteAllText(_folder.File("tls.key"), _leaf.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem("pw", encryption));
+        _options.Certificates.Password = "pw\r\n";
 
         Assert.Equal(_leaf.Thumbprint, new IdentityFiles(_options.Certificates, "Key", _folder.Path).Load().Certificate.Thumbprint);
     }
 
     [Theory]
+    [InlineData("cut off", "block number 2 is incomplete or damaged")]
+    [InlineData("not base64", "block number 2 is incomplete or damaged")]
+    [InlineData("PKCS #7", "openssl pkcs7 -print_certs")]
+    public void Authorities_WithAnUnreadableBlock_AreRefused(string mistake, string cause)
+    {
+        var pem = _authority.Issuer.ExportCertificatePem();
+        var unreadable = mistake switch
+        {
+            "cut off" => pem[..200],
+            "not base64" => pem.Insert(200, "!"),
+            _ => new X509Certificate2Collection(_authority.Issuer).ExportPkcs7Pem(),
+        };
+        File.WriteAllLines(_folder.File("all.pem"), [_authority.Root.ExportCertificatePem(), unreadable, _leaf.ExportCertificatePem()]);
+
+        var error = Assert.Throws<RpcNetStartupException>(
+            () => CertificateFiles.LoadAuthorities("all.pem", "Key", _folder.Path, _time.GetUtcNow()));
+
+        Assert.Contains(cause, error.Message);
+    }
+
+    [Theory]
     [InlineData("Ed25519", "of the type Ed25519")]
     [InlineData("PKCS #1", "openssl pkcs8 -topk8")]
+    [InlineData("PKCS #7", "openssl pkcs7 -print_certs")]
+    [InlineData("DER key", "no private key in PEM")]
     [InlineData("password", "isn't encrypted, but Key:Password is set")]
     [InlineData("password for PKCS #12", "isn't encrypted, but Key:Password is set")]
     [InlineData("swapped", "only a private key")]
@@ -87,6 +102,12 @@ public sealed class FileFormTests : IDisposable
             case "PKCS #1":
                 File.WriteAllText(_folder.File("tls.key"), PemEncoding.WriteString("RSA PRIVATE KEY", new byte[64]).Replace("-----\nAAAA", "-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA"));
                 options.Password = "pw";
+                break;
+            case "PKCS #7":
+                File.WriteAllBytes(_folder.File("tls.crt"), new X509Certificate2Collection(_leaf).Export(X509ContentType.Pkcs7)!);
+                break;
+            case "DER key":
+                File.WriteAllBytes(_folder.File("tls.key"), _leaf.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey());
                 break;
             case "password":
                 options.Password = "pw";

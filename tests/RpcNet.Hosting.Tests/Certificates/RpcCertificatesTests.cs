@@ -140,7 +140,7 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
         PemFiles.WriteKey(_folder.File("wrong.key"), TestCertificates.Shared.Server);
         await ProblemAsync("RpcNet:Certificates:KeyPath = 'wrong.key': the private key does not belong to the certificate RpcNet:Certificates:Path = 'cert.pem'", c => c.KeyPath = "wrong.key");
         await ProblemAsync("RpcNet:Certificates:KeyPath = 'cert.pem': the file holds no private key", c => c.KeyPath = "cert.pem");
-        await ProblemAsync("RpcNet:Certificates:Path = 'cert.pem': the file holds no private key; set RpcNet:Certificates:KeyPath", c => c.KeyPath = null);
+        await ProblemAsync("RpcNet:Certificates:Path = 'cert.pem': the file holds no private key in PEM; set RpcNet:Certificates:KeyPath", c => c.KeyPath = null);
         await File.WriteAllTextAsync(_folder.File("junk.pem"), "junk", Token);
         await ProblemAsync("RpcNet:Certificates:Path = 'junk.pem': the file holds no PEM certificate", c => c.Path = "junk.pem");
         await File.WriteAllBytesAsync(_folder.File("id.pfx"), PemFiles.Both.Certificate.Export(X509ContentType.Pkcs12, "pw"), Token);
