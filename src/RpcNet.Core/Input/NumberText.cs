@@ -51,7 +51,7 @@ internal static class NumberText
             return Reading.Refuse<string>($"{rule}. The comma is ambiguous: write {text.Replace(",", "", StringComparison.Ordinal)} or {text.Replace(',', '.')}");
         }
 
-        var groups = text.Split(['_', ',', ' ', '\u00A0', '\u202F', '\'']);
+        var groups = text.Split('_', ',');
         var isGrouped = groups.Length > 1 && IsLeadingGroup(groups[0]) && groups.Skip(1).All(IsGroup);
         return new(isGrouped ? string.Concat(groups) : text.Replace(',', '.'));
     }

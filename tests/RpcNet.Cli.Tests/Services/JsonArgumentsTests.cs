@@ -16,7 +16,9 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
     private static int Rounds => TestRun.IsNightly ? 5_000 : 40;
 
     [Theory]
-    [InlineData("Time", "\"04.03.2026\"", "\"04.03.2026\". The order of day and month")]
+    [InlineData("Time", "\"04.03.2026\"", "a date and time such as")]
+    [InlineData("Time", "\"31 January 2026\"", "a date and time such as")]
+    [InlineData("Clock", "\"1:30 PM\"", "a time such as")]
     [InlineData("Time", "\"12:00\"", "a date and time such as")]
     [InlineData("Time", "\"1,5\"", "a date and time such as")]
     [InlineData("Time", "\"March 4\"", "a date and time such as")]
@@ -66,6 +68,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
         Assert.Equal(1e20, Send("Weight", "100000000000000000000").Weight);
         Assert.Equal(16_777_216, Send("Count", "1.6777216e+07").Count);
         Assert.Equal(new DateTime(2026, 1, 31), Send("Time", "\"2026-01-31\"").Time);
+        Assert.Equal(new DateTime(2026, 1, 31, 11, 0, 0), Send("Time", "\"2026-01-31T12:00+0100\"").Time);
         Assert.Equal(2, Send("ByName", """{"a":1,"A":2}""").ByName!.Count);
     }
 
@@ -101,7 +104,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
     [Fact]
     public void Times_AsPeopleWriteThem_AreExactOrRefused()
     {
-        string[] certain = ["O", "R", "u", "yyyy-MM-dd HH:mm:ss zzz", "yyyy/M/d H:mm:sszzz", "d MMMM yyyy HH:mm:ss zzz", "MMM d, yyyy h:mm:ss tt zzz", "dd-MMM-yyyy HH:mm:sszzz"];
+        string[] certain = ["O", "yyyy-MM-dd HH:mm:sszzz", "yyyy-MM-ddTHH:mm:ss.000000000zzz", "yyyy-MM-ddTHH:mm:ss,0zzz"];
         string[] local = ["dd.MM.yyyy", "d/M/yyyy", "M/d/yyyy", "dd-MM-yyyy", "dd.MM.yy", "M/d/yy", "yy-MM-dd", "d MMM", "yyyyMMdd"];
         var random = new Random(29);
         for (var i = 0; i < Rounds; i++)
@@ -114,13 +117,13 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
 
             foreach (var json in local.Select(format => $"\"{moment.ToString(format, Invariant)}\""))
             {
-                Assert.Equal((json, moment.Date), (json, TrySend("Time", json)?.Time ?? moment.Date));
-                Assert.Equal((json, moment.Date), (json, TrySend("Moment", json)?.Moment?.Date ?? moment.Date));
+                Assert.Null(TrySend("Time", json));
+                Assert.Null(TrySend("Moment", json));
                 Assert.Null(TrySend("Day", json));
             }
 
             var clock = TimeOnly.FromDateTime(moment.DateTime);
-            Assert.All(["O", "H:mm:ss", "h:mm:ss tt"], format => Assert.Equal(clock, Send("Clock", $"\"{clock.ToString(format, Invariant)}\"").Clock));
+            Assert.All(["O", "H:mm:ss"], format => Assert.Equal(clock, Send("Clock", $"\"{clock.ToString(format, Invariant)}\"").Clock));
             var duration = TimeSpan.FromTicks(random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(50));
             Assert.Equal(duration, Send("Duration", $"\"{duration:c}\"").Duration);
             Assert.Null(TrySend("Duration", $"\"{random.Next(1, 1000)}\""));

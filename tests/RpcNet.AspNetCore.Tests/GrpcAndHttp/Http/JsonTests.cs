@@ -62,7 +62,7 @@ public sealed class JsonTests(StoreFixture store) : IClassFixture<StoreFixture>
     [InlineData("text", "null", "a text")]
     [InlineData("text", "\"\\ud800\"", "Unicode")]
     [InlineData("id", "\"x\"", "UUID")]
-    [InlineData("at", "\"01/02/2026\"", "order of day and month")]
+    [InlineData("at", "\"01/02/2026\"", "date and time")]
     [InlineData("at", "1769860800", "date and time")]
     [InlineData("size", "\"medium\"", "xl")]
     [InlineData("size", "256", "xl")]
