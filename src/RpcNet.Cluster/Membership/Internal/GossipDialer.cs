@@ -1,4 +1,5 @@
 using System.Net;
+using RpcNet.Balancing;
 using RpcNet.Diagnostics;
 using RpcNet.Transports;
 
@@ -12,7 +13,7 @@ internal sealed class GossipDialer(GossipConnections owner, IPEndPoint address)
 
     private readonly Lock _lock = new();
     private readonly LogLimiter _refusalLog = new(owner.Time, WarningInterval);
-    private TimeSpan _delay;
+    private int _failures;
     private TimeSpan _notBefore = TimeSpan.MinValue;
     private volatile bool _awaitsPool;
     private volatile string? _failure;
@@ -51,7 +52,7 @@ internal sealed class GossipDialer(GossipConnections owner, IPEndPoint address)
 
         lock (_lock)
         {
-            _delay = TimeSpan.Zero;
+            _failures = 0;
         }
 
         return connection;
@@ -97,9 +98,7 @@ internal sealed class GossipDialer(GossipConnections owner, IPEndPoint address)
     {
         lock (_lock)
         {
-            var delay = _delay == TimeSpan.Zero ? owner.Options.RedialDelay : 2 * _delay;
-            _delay = delay < owner.Options.MaxRedialDelay ? delay : owner.Options.MaxRedialDelay;
-            _notBefore = owner.Now + _delay;
+            _notBefore = owner.Now + BackOff.Doubled(owner.Options.RedialDelay, _failures++, owner.Options.MaxRedialDelay);
         }
     }
 

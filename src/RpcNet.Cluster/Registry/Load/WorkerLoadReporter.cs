@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Cluster.Registry;
+using RpcNet.Balancing;
 using RpcNet.Server;
 
 namespace RpcNet.Cluster;
@@ -228,7 +229,7 @@ internal sealed class WorkerLoadReporter : ILoadService, IDisposable
             }
             else if (_time.GetElapsedTime(_publishedAt) >= _pause)
             {
-                var next = 2 * _pause < LongestPause ? 2 * _pause : LongestPause;
+                var next = BackOff.Doubled(_pause, times: 1, LongestPause);
                 Publish();
                 _pause = next;
             }
