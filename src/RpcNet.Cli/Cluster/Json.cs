@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using RpcNet.Cli.Commands;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Cluster;
@@ -99,8 +100,8 @@ internal static class Json
         Seconds = m.Interval.TotalSeconds,
         Calls = m.Calls.ToDictionary(static c => c.Key.ToString(), static c => c.Value),
         m.Refused,
-        P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
-        P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
+        P50Ms = DurationHistogram.From(m.Durations).Percentile(0.5)?.TotalMilliseconds,
+        P99Ms = DurationHistogram.From(m.Durations).Percentile(0.99)?.TotalMilliseconds,
         m.Running,
         m.Waiting,
     };

@@ -1,11 +1,15 @@
 using System.Globalization;
 using System.Text;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Services;
 
 /// <summary>Makes the same call from several loops, each of which waits for the answer before it calls again.</summary>
 internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvider time)
 {
+    /// <summary>A step of 1 %. A loop then takes 22 KB, however long it runs.</summary>
+    public const int BucketsPerOctave = 70;
+
     /// <summary>A call that fails without being sent would otherwise fail millions of times.</summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
@@ -36,11 +40,11 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
 
         await Task.WhenAll(running, stopping).ConfigureAwait(false);
         var elapsed = TimeSpan.FromTicks(Math.Max(1, time.GetElapsedTime(started).Ticks));
-        var latencies = new LatencyRecorder();
-        loops.ForEach(l => latencies.Add(l.Latencies));
+        var latencies = new DurationHistogram(BucketsPerOctave);
+        loops.ForEach(l => latencies.Add(l.Latencies.Buckets));
         var errors = loops.SelectMany(static l => l.Errors).GroupBy(static e => e.Key).OrderByDescending(static g => g.Sum(static e => e.Value.Count))
             .Select(static g => new BenchError(g.Key, g.Sum(static e => e.Value.Count), g.First().Value.Message));
-        return new BenchResult(concurrency, elapsed, latencies, [.. errors]);
+        return new BenchResult(concurrency, elapsed, latencies, loops.Max(static l => l.Longest), [.. errors]);
     }
 
     private async Task StopAfterAsync(TimeSpan duration, CancellationTokenSource stop)
@@ -60,7 +64,7 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
                 await call(stop).ConfigureAwait(false);
                 if (started >= measureFrom)
                 {
-                    loop.Latencies.Add(time.GetElapsedTime(started));
+                    loop.Note(time.GetElapsedTime(started));
                     _firstOutcome.TrySetResult();
                 }
             }
@@ -97,11 +101,22 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
     {
         private long _failed;
 
-        public LatencyRecorder Latencies { get; } = new();
+        public DurationHistogram Latencies { get; } = new(BucketsPerOctave);
+
+        public TimeSpan Longest { get; private set; }
 
         public Dictionary<RpcStatusCode, (long Count, string Message)> Errors { get; } = [];
 
         public long Failed => Volatile.Read(ref _failed);
+
+        public void Note(TimeSpan latency)
+        {
+            Latencies.Add(latency);
+            if (latency > Longest)
+            {
+                Longest = latency;
+            }
+        }
 
         public void Note(RpcFaultException fault)
         {
@@ -117,11 +132,15 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
 internal sealed record BenchError(RpcStatusCode Status, long Count, string Message);
 
 /// <summary>What was measured.</summary>
-internal sealed record BenchResult(int Concurrency, TimeSpan Duration, LatencyRecorder Latencies, IReadOnlyList<BenchError> Errors)
+internal sealed record BenchResult(
+    int Concurrency, TimeSpan Duration, DurationHistogram Latencies, TimeSpan Longest, IReadOnlyList<BenchError> Errors)
 {
     private static readonly (string Name, double Share)[] Percentiles = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("max", 1)];
 
     private double CallsPerSecond => Latencies.Count / Duration.TotalSeconds;
+
+    /// <summary>A bucket's upper bound can be longer than every call.</summary>
+    public TimeSpan Percentile(double share) => Latencies.Percentile(share) is { } latency && latency < Longest ? latency : Longest;
 
     public void WriteText(TextWriter output)
     {
@@ -132,7 +151,7 @@ internal sealed record BenchResult(int Concurrency, TimeSpan Duration, LatencyRe
             var text = new StringBuilder("latency ");
             foreach (var (name, share) in Percentiles)
             {
-                var milliseconds = Latencies.Percentile(share).TotalMilliseconds;
+                var milliseconds = Percentile(share).TotalMilliseconds;
                 text.Append(culture, $" {name} {milliseconds.ToString(milliseconds < 1 ? "0.000" : "0.00", culture)} ms ");
             }
 
@@ -155,7 +174,7 @@ internal sealed record BenchResult(int Concurrency, TimeSpan Duration, LatencyRe
         json.WriteStartObject("milliseconds");
         foreach (var (name, share) in Percentiles)
         {
-            json.WriteNumber(name, Math.Round(Latencies.Percentile(share).TotalMilliseconds, 4));
+            json.WriteNumber(name, Math.Round(Percentile(share).TotalMilliseconds, 4));
         }
 
         json.WriteEndObject();

@@ -257,7 +257,7 @@ internal sealed record MethodTraffic
     [Key(3)]
     public Dictionary<RpcStatusCode, long> Calls { get; init; } = [];
 
-    /// <summary>The calls by their duration. <see cref="DurationBuckets"/> adds up those of several rows and reads percentiles.</summary>
+    /// <summary>The calls by their duration. The keys are the buckets of a <see cref="RpcNet.Diagnostics.DurationHistogram"/>.</summary>
     [Key(4)]
     public Dictionary<int, long> Durations { get; init; } = [];
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -62,7 +63,7 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
         var percent => string.Create(CultureInfo.InvariantCulture, $"{(rate < Calls ? Math.Min(percent, 99) : 100):0} %"),
     };
 
-    public TimeSpan? Percentile(double share) => DurationBuckets.Percentile(_rows.SelectMany(static m => m.Durations), share);
+    public TimeSpan? Percentile(double share) => DurationHistogram.From(_rows.SelectMany(static m => m.Durations)).Percentile(share);
 
     private double SumRates(Func<RpcStatusCode, bool> counts) =>
         _rows.Sum(m => m.Calls.Where(c => counts(c.Key)).Sum(static c => c.Value) / m.Interval.TotalSeconds);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Services;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Tests.Services;
 
@@ -61,21 +62,22 @@ public sealed class BenchCommandTests(OrdersServer server) : IClassFixture<Order
             time);
         var result = await bench.RunAsync(concurrency: 1, TimeSpan.FromDays(1), progress, stop.Token);
         Assert.Matches(@"^\r +\d+ s +[\d,]+ calls/s  0 failed ", progress.ToString());
-        Assert.Equal(10, result.Latencies.Percentile(0.5).TotalMilliseconds);
+        Assert.Equal(10, result.Percentile(0.5).TotalMilliseconds);
     }
 
     [Fact]
     public void Percentiles_AreWithinAPercent()
     {
-        var latencies = new LatencyRecorder();
+        var latencies = new DurationHistogram(Bench.BucketsPerOctave);
         for (var i = 1; i <= 10_000; i++)
         {
             latencies.Add(TimeSpan.FromMicroseconds(i * 10));
         }
 
-        Assert.InRange(latencies.Percentile(0.5).TotalMicroseconds, 50_000, 50_500);
-        Assert.InRange(latencies.Percentile(0.999).TotalMicroseconds, 99_900, 100_000);
-        Assert.Equal(TimeSpan.FromMicroseconds(100_000), latencies.Percentile(1));
+        var result = new BenchResult(1, TimeSpan.FromSeconds(1), latencies, TimeSpan.FromMicroseconds(100_000), []);
+        Assert.InRange(result.Percentile(0.5).TotalMicroseconds, 50_000, 50_500);
+        Assert.InRange(result.Percentile(0.999).TotalMicroseconds, 99_900, 100_000);
+        Assert.Equal(TimeSpan.FromMicroseconds(100_000), result.Percentile(1));
     }
 
     /// <summary>Ends the measurement at the third line.</summary>

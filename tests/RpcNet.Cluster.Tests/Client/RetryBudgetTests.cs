@@ -36,7 +36,7 @@ public class RetryBudgetTests
     [Fact]
     public void Percentile_KnownLatencies_IsWithinABucket()
     {
-        var histogram = new LatencyHistogram();
+        var histogram = new RecentLatencies();
         Assert.Null(histogram.Percentile(0.95));
         for (var i = 1; i <= 1000; i++)
         {
@@ -50,5 +50,17 @@ public class RetryBudgetTests
         }
 
         Assert.InRange(histogram.Percentile(0.95)!.Value.TotalMilliseconds, 940, 1150);
+    }
+
+    [Fact]
+    public void Percentile_AfterLatenciesChange_ForgetsTheOldOnes()
+    {
+        var latencies = new RecentLatencies();
+        for (var i = 0; i < 40_000; i++)
+        {
+            latencies.Add(TimeSpan.FromMilliseconds(i < 20_000 ? 100 : 1));
+        }
+
+        Assert.InRange(latencies.Percentile(0.95)!.Value.TotalMilliseconds, 1, 1.2);
     }
 }

@@ -1,3 +1,5 @@
+using RpcNet.Diagnostics;
+
 namespace RpcNet.Hosting.Admin;
 
 /// <summary>Counts calls by status and by duration. All members may be called concurrently.</summary>
@@ -6,7 +8,7 @@ internal sealed class CallCounts
     private const int MaxStatus = (int)RpcStatusCode.Unauthenticated;
 
     private readonly long[] _statuses = new long[MaxStatus + 1];
-    private readonly long[] _durations = new long[DurationBuckets.Count];
+    private readonly DurationHistogram _durations = new();
     private long _refused;
     private long _cancelledByServer;
 
@@ -20,7 +22,7 @@ internal sealed class CallCounts
         Interlocked.Increment(ref _statuses[Math.Clamp((int)status, 0, MaxStatus)]);
         if (duration is { } time)
         {
-            Interlocked.Increment(ref _durations[DurationBuckets.BucketOf(time)]);
+            _durations.Add(time);
         }
         else if (CallTotals.IsError(status))
         {
@@ -34,9 +36,7 @@ internal sealed class CallCounts
         Method = method,
         Refused = Volatile.Read(ref _refused),
         CancelledByServer = Volatile.Read(ref _cancelledByServer),
-        Calls = NotZero(_statuses).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Calls),
-        Durations = NotZero(_durations).ToDictionary(static c => c.Index, static c => c.Calls),
+        Calls = _statuses.Index().Where(static c => c.Item > 0).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Item),
+        Durations = _durations.Buckets.ToDictionary(),
     };
-
-    private static IEnumerable<(int Index, long Calls)> NotZero(long[] counts) => counts.Index().Where(static c => c.Item > 0);
 }

@@ -18,7 +18,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     private static readonly TimeSpan LongNestedWait = TimeSpan.FromSeconds(1);
 
     private readonly EndpointPool _pool = selector.Pool;
-    private readonly ConcurrentDictionary<RpcMethod, LatencyHistogram> _latencies = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<RpcMethod, RecentLatencies> _latencies = new(ReferenceEqualityComparer.Instance);
     private readonly LogLimiter _retriedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _repeatedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _refusedLog = LogLimiter.ForCalls(selector.Pool.Time);
@@ -259,5 +259,5 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     private bool HasWaitedLong(ClientCall call, in Attempt attempt) =>
         call.Deadline.Remaining + _pool.Time.GetElapsedTime(attempt.StartedAt) < call.Timeout * (1 - LongWaitShare);
 
-    private LatencyHistogram Latencies(RpcMethod method) => _latencies.GetOrAdd(method, static _ => new LatencyHistogram());
+    private RecentLatencies Latencies(RpcMethod method) => _latencies.GetOrAdd(method, static _ => new RecentLatencies());
 }
