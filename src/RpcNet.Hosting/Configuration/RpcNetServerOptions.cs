@@ -105,10 +105,13 @@ public sealed class RpcNetServerOptions
     /// <value>Default false.</value>
     public bool FollowHealthChecks { get; set; }
 
+    /// <summary>The most calls in flight on one connection. It isn't a setting: tests lower it, so that few calls fill a connection.</summary>
+    internal int MaxCallsPerConnection { get; set; } = new RpcLimits().CallsPerConnection;
+
     /// <summary>What is enforced on every connection, whichever side opened it.</summary>
     internal RpcLimits ToLimits()
     {
-        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes };
+        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes, CallsPerConnection = MaxCallsPerConnection };
         return limits with { InlinePayloadBytes = Math.Min(limits.InlinePayloadBytes, MaxMessageBytes) };
     }
 }

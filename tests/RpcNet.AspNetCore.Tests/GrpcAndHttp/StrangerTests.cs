@@ -5,8 +5,10 @@ using System.Text;
 using Doors.Protos;
 using Grpc.Net.Client;
 using Grpc.Net.Client.Web;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
+using RpcNet.Hosting;
 using RpcNet.Server;
 
 namespace AspNetCore.Tests.GrpcAndHttp;
@@ -218,7 +220,7 @@ public sealed class StrangerTests
         const int PerConnection = 12;
         await using var deployment = await new Deployment
         {
-            ConfigureWorker = static builder => builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = $"{PerConnection}",
+            ConfigureWorker = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = PerConnection),
         }.StartAsync();
         var server = deployment.Worker.Services.GetRequiredService<RpcServer>();
         await AssertServedAsync(deployment, [door]);
@@ -251,7 +253,7 @@ public sealed class StrangerTests
         const int PerConnection = 4;
         await using var deployment = await new Deployment
         {
-            ConfigureWorker = static builder => builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = $"{PerConnection}",
+            ConfigureWorker = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = PerConnection),
         }.StartAsync();
         await AssertServedAsync(deployment, [door]);
         var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), CancellationToken.None);

@@ -90,12 +90,9 @@ public sealed class ForwardedUserTests
     public async Task SecondHop_GetsTheCaller_UnlessThatIsAMember()
     {
         await using var cluster = new CertifiedCluster { Configure = static rpc => Relay(Serve(rpc)) };
-
-        // This member's clients have a certificate that isn't a member's.
         var client = Issue(cluster, $"{Here}/client/c");
         var member = Issue(cluster, $"{Here}/member/b");
-        cluster.Write("c", client);
-        await cluster.StartAsync("a", Issue(cluster, $"{Here}/member/a"), "Client:Path=c.crt Client:KeyPath=c.key");
+        await cluster.StartAsync("a", Issue(cluster, $"{Here}/member/a"));
 
         Assert.Equal("x|", await AskAsync(cluster.Call(() => client), method: "Relay"));
         Assert.Equal("bob|", await AskAsync(cluster.Call(() => member), NameAuthenticator.As("bob"), "Relay"));

@@ -32,7 +32,7 @@ public sealed class TypedSettingsTests : IAsyncDisposable
     public async Task Values_InUsualSpellings_AreReadAndDoubtIsLogged()
     {
         var host = await StartAsync(
-            "Cluster:DeadMemberRetention=24:00:00", "Server:DrainTimeout=500ms\r", "Server:MaxMessageBytes=1.6777216e+07", "Server:Limits:MetadataBytes=16KB",
+            "Cluster:DeadMemberRetention=24:00:00", "Server:DrainTimeout=500ms\r", "Server:MaxMessageBytes=1.6777216e+07", "Server:MaxMetadataBytes=16KB",
             "Clients:IGreeter:Retries:Budget=0,2", "Clients:IGreeter:DefaultTimeout=00:30", "Cluster:ClusterName=orders\r", "Cluster:Seeds=127.0.0.1:1,[::1]:1");
 
         var o = host.Services.GetRequiredService<RpcNetSettings>().Options;

@@ -8,7 +8,7 @@ internal static class Settings
     {
         using var host = await StartAsync(
             static rpc => rpc.Services.AddRpcClient<IVault>("127.0.0.1:1"),
-            "Server:MaxMessageBytes=2MiB", "Server:Limits:MetadataBytes=16KB", "Compression=brotli", "Clients:IVault:Retries:MaxAttempts=7");
+            "Server:MaxMessageBytes=2MiB", "Server:MaxMetadataBytes=16KB", "Compression=brotli", "Clients:IVault:Retries:MaxAttempts=7");
         var o = host.Get<IOptions<RpcNetOptions>>().Value;
         Check("settings", (2 << 20, 16 << 10, "Brotli"), (o.Server.MaxMessageBytes, o.Server.MaxMetadataBytes, $"{o.Compression}"));
         Check("a client's settings", 7, host.Get<IOptionsMonitor<RpcClientOptions>>().Get("IVault").Retries.MaxAttempts);

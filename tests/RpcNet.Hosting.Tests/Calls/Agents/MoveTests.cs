@@ -248,7 +248,7 @@ public sealed class MoveTests : TargetTests
     [Fact]
     public async Task Caller_WithMoreAgentsThanAConnectionHasStreams_ReachesAll()
     {
-        await using var d = await StartAsync(agents: 5, hubs: 1, "Server:Limits:CallsPerConnection=3");
+        await using var d = await StartAsync(agents: 5, hubs: 1, configure: static o => o.Server.MaxCallsPerConnection = 3);
         var channel = d.Channel(TargetKind.Agents);
 
         var outcomes = await d.RunAsync(() => channel.CallAllAsync<IJobs, string>(static (j, t) => j.ReadAsync(new Job(), t)).AsTask());
@@ -271,11 +271,12 @@ public sealed class MoveTests : TargetTests
     }
 
     internal static async Task<Deployment> StartAsync(
-        int agents, int hubs = 2, string setting = "Compression=None", string environment = "Production")
+        int agents, int hubs = 2, string setting = "Compression=None", string environment = "Production", Action<RpcNetOptions>? configure = null)
     {
         var d = new Deployment { AgentRoles = [Deployment.Role] };
         d.Front.Before = builder => builder.Configuration[$"RpcNet:{setting.Split('=')[0]}"] = setting.Split('=')[1];
         d.Front.Before += builder => builder.Environment.EnvironmentName = environment;
+        d.Front.Before += builder => builder.Services.Configure<RpcNetOptions>(o => configure?.Invoke(o));
         await d.StartAsync(d.Front);
         foreach (var hub in Enumerable.Range(0, hubs).Select(_ => d.Add(Deployment.Hub)))
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Tests.Calls.Support;
 using RpcNet.Server.Internal;
 
@@ -33,7 +34,7 @@ public sealed class ConnectionAgeTests : TargetTests
         await using var d = await Deployment.StartAsync(1, static w => w.Before = static b =>
         {
             b.Configuration["RpcNet:Server:MaxConnectionAge"] = "2s";
-            b.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = "4";
+            b.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = 4);
         });
 
         // Each handshake loses a packet.

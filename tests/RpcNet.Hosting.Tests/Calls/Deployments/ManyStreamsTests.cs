@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Hosting.Tests.Calls.Slots;
@@ -153,7 +154,7 @@ public sealed class ManyStreamsTests : TargetTests
     [InlineData(TargetKind.Agents, 1)]
     public async Task Calls_AtTheServersStatedLimit_WaitWithOneWarning(TargetKind target, int connections)
     {
-        await using var d = await StartAsync(1, "Limits:CallsPerConnection=8");
+        await using var d = await StartAsync(1, callsPerConnection: 8);
         var client = d.Client(target, o => o.Connections = connections);
         await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, 8 * connections);
         await d.AdvanceAsync(2);
@@ -167,7 +168,7 @@ public sealed class ManyStreamsTests : TargetTests
     public async Task Calls_AtTheClientsStatedLimit_WaitWithOneWarning()
     {
         await using var d = new Deployment();
-        d.Front.After = static builder => builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = "100";
+        d.Front.After = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = 100);
         await d.StartAsync(d.Front);
         await d.StartAsync(d.Add(Deployment.Role));
         d.Front.Get<ILoggerFactory>().AddProvider(_log);
@@ -191,7 +192,7 @@ public sealed class ManyStreamsTests : TargetTests
     [Fact]
     public async Task Call_WhoseTurnIsAFullConnection_TakesTheChannelsOtherOne()
     {
-        await using var d = await StartAsync(1, "Limits:CallsPerConnection=4");
+        await using var d = await StartAsync(1, callsPerConnection: 4);
         var client = (await ConnectAsync(d, connections: 2)).CreateClient<IJobs>();
 
         // The connections take turns, so all subscriptions come to the same one.
@@ -276,13 +277,18 @@ public sealed class ManyStreamsTests : TargetTests
         Assert.Contains(reason, Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
-    private async Task<Deployment> StartAsync(int workers, string? serverSetting = null)
+    private async Task<Deployment> StartAsync(int workers, string? serverSetting = null, int? callsPerConnection = null)
     {
         var d = await Deployment.StartAsync(workers, worker => worker.After = builder =>
         {
             if (serverSetting?.Split('=') is [var key, var value])
             {
                 builder.Configuration[$"RpcNet:Server:{key}"] = value;
+            }
+
+            if (callsPerConnection is { } limit)
+            {
+                builder.Services.Configure<RpcNetOptions>(o => o.Server.MaxCallsPerConnection = limit);
             }
         });
         d.Front.Get<ILoggerFactory>().AddProvider(_log);

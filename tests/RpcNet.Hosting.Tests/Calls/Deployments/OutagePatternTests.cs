@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Balancing;
 using RpcNet.Hosting;
@@ -147,7 +148,7 @@ public sealed class OutagePatternTests : TargetTests
     private static void AcceptFewOutsideCalls(IHostApplicationBuilder builder)
     {
         builder.Configuration["RpcNet:Authorization:AllowAnonymous"] = "true";
-        builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = "32";
+        builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = 32);
     }
 
     /// <summary>Who is cut off for how many seconds, and how long the network then works.</summary>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Tests.Calls.Support;
 
@@ -61,7 +62,7 @@ public sealed class OwnRoomTests : TargetTests
 
     private static void Limit(Replica worker) => worker.After = static builder =>
     {
-        builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = $"{PerConnection}";
+        builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = PerConnection);
         builder.Configuration["RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/Read:MaxCalls"] = "1";
     };
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Hosting.Tests.Calls.Deployments;
 using RpcNet.Hosting.Tests.Calls.Support;
@@ -19,8 +20,8 @@ public sealed class NestedCallTests
     [InlineData(TargetKind.Cluster, SlotsOfWrite, "tests.calls.Jobs/Write, MaxCalls: 1", JobKind.Write, JobKind.Read, JobKind.Write)]
     [InlineData(TargetKind.Agents, SlotsOfAll, "tests.calls.Jobs/*", JobKind.Converse, JobKind.Upload)]
     [InlineData(TargetKind.Address, "MaxConcurrentCalls", "MaxConcurrentCalls", JobKind.Write, JobKind.Write)]
-    [InlineData(TargetKind.Address, "Limits:CallsPerConnection", "CallsPerConnection", JobKind.Write, JobKind.Write)]
-    [InlineData(TargetKind.Address, "Limits:CallsPerConnection", "CallsPerConnection", JobKind.Upload, JobKind.Download)]
+    [InlineData(TargetKind.Address, "MaxCallsPerConnection", "CallsPerConnection", JobKind.Write, JobKind.Write)]
+    [InlineData(TargetKind.Address, "MaxCallsPerConnection", "CallsPerConnection", JobKind.Upload, JobKind.Download)]
     [InlineData(TargetKind.Cluster, null, "MaxCallsPerServer", JobKind.Write, JobKind.Write)]
     public async Task Call_ThatWaitsForItsOwnCaller_NamesTheLimit(TargetKind target, string? setting, string named, params JobKind[] chain)
     {
@@ -56,7 +57,11 @@ public sealed class NestedCallTests
         var d = await Deployment.StartAsync(1, worker => worker.After = builder =>
         {
             builder.Logging.AddProvider(_log);
-            if (setting is not null)
+            if (setting == "MaxCallsPerConnection")
+            {
+                builder.Services.Configure<RpcNetOptions>(o => o.Server.MaxCallsPerConnection = limit);
+            }
+            else if (setting is not null)
             {
                 builder.Configuration[$"RpcNet:Server:{setting}"] = $"{limit}";
             }
