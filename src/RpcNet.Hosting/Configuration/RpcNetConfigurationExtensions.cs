@@ -12,13 +12,12 @@ public static class RpcNetConfigurationExtensions
     /// <list type="table">
     /// <item><term>WORKER_LABEL</term><description>RpcNet:Cluster:Tags:label, in workers</description></item>
     /// <item><term>WORKER_ADDR</term><description>RpcNet:Listen:Address, in workers</description></item>
-    /// <item><term>DIRECTOR_ADDR</term><description>RpcNet:Listen:Address in directors, RpcNet:Cluster:Seeds:0 in workers, and in clients
-    /// the director of those that have no target</description></item>
+    /// <item><term>DIRECTOR_ADDR</term><description>RpcNet:Listen:Address in directors, and RpcNet:Cluster:Seeds:0 in workers</description></item>
     /// </list>
     /// Variables that are unset or empty map to nothing. Sources added earlier are overridden; add it last.
     /// </remarks>
     /// <param name="builder">The host's configuration.</param>
-    /// <param name="role">"director", "worker" or "client", in any case.</param>
+    /// <param name="role">"director", "worker" or "client", in any case. A client has no variables.</param>
     /// <param name="section">The section that AddRpcNet binds.</param>
     /// <param name="getVariable">Reads a variable; null takes the process's environment.</param>
     /// <returns>The builder.</returns>
@@ -38,7 +37,7 @@ public static class RpcNetConfigurationExtensions
             [
                 ("WORKER_LABEL", "Cluster:Tags:label"), ("WORKER_ADDR", "Listen:Address"), ("DIRECTOR_ADDR", "Cluster:Seeds:0"),
             ],
-            "CLIENT" => [("DIRECTOR_ADDR", "Director")],
+            "CLIENT" => [],
             _ => throw new ArgumentException($"The role '{role}' is unknown; it must be director, worker or client.", nameof(role)),
         };
         getVariable ??= Environment.GetEnvironmentVariable;

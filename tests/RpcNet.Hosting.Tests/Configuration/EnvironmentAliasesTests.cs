@@ -11,7 +11,7 @@ public sealed class EnvironmentAliasesTests
 
     [Theory]
     [InlineData("director", "RpcNet:Listen:Address=10.0.0.1:61000")]
-    [InlineData("client", "RpcNet:Director=10.0.0.1:61000")]
+    [InlineData("client", "")]
     [InlineData("WORKER", "RpcNet:Cluster:Seeds:0=10.0.0.1:61000 RpcNet:Cluster:Tags:label=a RpcNet:Listen:Address=10.0.0.2:62001")]
     public void Variables_Set_MapByRole(string role, string expected)
     {

@@ -68,12 +68,11 @@ public sealed class TypedSettingsTests : IAsyncDisposable
     [Theory]
     [InlineData("director", "RpcNet:Listen:Address")]
     [InlineData("worker", "RpcNet:Cluster:Seeds:0")]
-    [InlineData("client", "RpcNet:Director")]
     public async Task Alias_Wrong_IsNamedWithTheFix(string role, string key)
     {
         var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => StartAsync(
             c => c.AddRpcNetEnvironmentAliases(role, getVariable: static name => name == "DIRECTOR_ADDR" ? "tcp://h:1" : null),
-            role == "client" ? ["Clients:IGreeter:Target="] : []));
+            []));
 
         Assert.Matches($"^{key} = 'tcp://h:1': .* write \"h:1\".* variable DIRECTOR_ADDR sets it.$", Assert.Single(e.Problems));
     }
