@@ -31,7 +31,7 @@ internal sealed class ResumePoint<TRequest, TInput, TOutput>(
         {
             _item ??= new MessageSnapshot<TOutput>(isReused: true);
             _item.Clear();
-            _item.Take(method.Output, serializer, item);
+            _item.Take(method.Output, serializer!, item);
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class SharedArguments
     private (RpcMethod Method, object? Request, MessageSnapshot Snapshot)? _first;
 
     /// <param name="isFirst">Whether it's the first call to its server.</param>
-    public MessageSnapshot<T> Take<T>(RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer? serializer, T request, bool isFirst)
+    public MessageSnapshot<T> Take<T>(RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer serializer, T request, bool isFirst)
     {
         lock (_gate)
         {

@@ -68,23 +68,18 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     }
 
     /// <summary>Serializes a message. If that isn't possible, <see cref="TryAppend"/> throws the reason.</summary>
-    /// <param name="serializer">Null if only a connection knows it. The first attempt then serializes the message.</param>
-    public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer? serializer, T message)
+    public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer serializer, T message)
     {
         _marshaller = marshaller;
         _original = message;
-        if (serializer is not null)
-        {
-            Serialize(serializer);
-        }
-
+        Serialize(serializer);
         return this;
     }
 
     /// <summary>Returns a snapshot of another message of the same method; null if it has the same bytes.</summary>
     public MessageSnapshot<T>? TakeIfChanged(T message)
     {
-        var other = new MessageSnapshot<T>().Take(_marshaller, _serializer, message);
+        var other = new MessageSnapshot<T>().Take(_marshaller, _serializer!, message);
         return other.HasBytesOf(this) ? null : other;
     }
 
@@ -105,11 +100,6 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         int maxBytes,
         out (int Length, FrameFlags Flags) written)
     {
-        if (_serializer is null)
-        {
-            SerializeOnce(serializer);
-        }
-
         _failure?.Throw();
         if (marshaller != _marshaller || serializer != _serializer)
         {
@@ -164,17 +154,6 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         _failure = null;
         _copy = null;
         OfFilters = null;
-    }
-
-    private void SerializeOnce(IRpcSerializer serializer)
-    {
-        lock (this)
-        {
-            if (_serializer is null)
-            {
-                Serialize(serializer);
-            }
-        }
     }
 
     private void Serialize(IRpcSerializer serializer)
