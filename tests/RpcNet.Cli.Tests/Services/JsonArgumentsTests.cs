@@ -137,7 +137,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
     [InlineData("Collect", """{"limit":1}""", "dryRun: missing")]
     [InlineData("Chat", "", "dryRun: missing")]
     [InlineData("Search", "", "filter: missing")]
-    public void Argument_LeftOutForAServerOf02_IsRefused(string method, string json, string message)
+    public void Argument_LeftOutForAServerThatHidesDefaults_IsRefused(string method, string json, string message)
     {
         var description = JsonNode.Parse(server.Description.Json.GetRawText())!;
         foreach (var request in description["methods"]!.AsArray().Select(static m => m!["request"]!.AsObject()))

@@ -1,6 +1,6 @@
 namespace RpcNet.Cluster.Leases;
 
-/// <summary>What <see cref="LeaseRecord.Holder"/> says, with spaces between the fields. A holder of 0.3 has only the first.</summary>
+/// <summary>What <see cref="LeaseRecord.Holder"/> says, with spaces between the fields. A stored record may have only the first.</summary>
 /// <param name="Process">The node's id, a slash and a random text.</param>
 /// <param name="Cluster">The cluster's name.</param>
 /// <param name="Name">The singleton's name, since a store may ignore case.</param>

@@ -108,5 +108,5 @@ internal sealed record SchemaMember(string Name, object Wire, Schema Schema, boo
 
     public override string Expected => !HidesDefault ? base.Expected
         : $"{(Schema.IsAny ? "a value" : base.Expected)}{(Schema.AllowsNull ? ", or null" : "")}. "
-            + "The server doesn't say its default values, so give every argument, or update RpcNet there";
+            + "The server doesn't say its default values, so give every argument";
 }
