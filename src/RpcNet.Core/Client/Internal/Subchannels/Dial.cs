@@ -95,7 +95,7 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         // Other servers take the calls, so no caller may ever see this fault.
         if (refusal.Message != LastFailure?.Message)
         {
-            LogRefusal(logger, refusal.Message);
+            LogStranger(logger, refusal.Message);
         }
 
         await started.CloseAsync(refusal.Message).ConfigureAwait(false);
@@ -171,5 +171,5 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
     };
 
     [LoggerMessage(1007, LogLevel.Warning, "A server isn't the expected member, or is too old, so it gets no calls. {Reason}")]
-    private static partial void LogRefusal(ILogger logger, string reason);
+    private static partial void LogStranger(ILogger logger, string reason);
 }
