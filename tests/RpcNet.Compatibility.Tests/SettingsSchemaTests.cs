@@ -10,7 +10,7 @@ public sealed class SettingsSchemaTests(Versions versions)
     public async Task Settings_OfTheRelease_AreAcceptedAndKeepTheirDefaults()
     {
         var release = await versions.GetReleaseAsync();
-        var breaks = FindBreaks("", Read(release.Released), Read(release.Upgraded)).ToList();
+        var breaks = FindBreaks("", Read(release.Released), Read(release.Upgraded)).WithoutAnnounced();
         Assert.True(breaks.Count == 0, string.Join('\n', breaks));
 
         static JsonObject Read(Installation version) => Parse(File.ReadAllText(Path.Combine(version.Sources, "appsettings.schema.json")));

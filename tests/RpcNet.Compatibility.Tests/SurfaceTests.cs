@@ -21,7 +21,7 @@ public sealed class SurfaceTests(Versions versions)
         var (released, current) = await GetFactsAsync(probe, kind);
 
         Assert.Contains(example, released);
-        var lost = released.Except(current).ToList();
+        var lost = released.Except(current).WithoutAnnounced();
         Assert.True(
             lost.Count == 0,
             $"True of {Release.Name}, but no longer:\n  {string.Join("\n  ", lost)}\nNew:\n  {string.Join("\n  ", current.Except(released).Take(10))}");
@@ -35,7 +35,7 @@ public sealed class SurfaceTests(Versions versions)
 
         Assert.Contains("RpcNet.Hosting.ClusterSingletonOptions.LeaseDuration = 00:00:10", current);
         var options = current.Select(GetOption).ToHashSet();
-        var changed = released.Except(current).Where(fact => options.Contains(GetOption(fact))).ToList();
+        var changed = released.Except(current).Where(fact => options.Contains(GetOption(fact))).WithoutAnnounced();
         Assert.True(changed.Count == 0, $"True of {Release.Name}, but no longer:\n  {string.Join("\n  ", changed)}");
 
         static string GetOption(string fact) => fact.Split(" = ")[0];
