@@ -33,8 +33,12 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         var versions = ReadOldestVersions();
         Assert.Equal("10.0.0", versions["Microsoft.Extensions.Hosting"]);
         versions["Grpc.Net.Client"] = versions["Grpc.AspNetCore.Server"];
-        versions["Grpc.Tools"] = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props"))
-            .Descendants().Single(static e => e.Attribute("Include")?.Value == "Grpc.Tools").Attribute("Version")!.Value;
+        var central = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants();
+        foreach (var name in new[] { "Grpc.Tools", "Serilog.Extensions.Hosting", "Serilog.Sinks.Console" })
+        {
+            versions[name] = central.Single(e => e.Attribute("Include")?.Value == name).Attribute("Version")!.Value;
+        }
+
         File.WriteAllText(Path.Combine(_folder, "Oldest.csproj"), DescribeProject(versions));
         File.WriteAllText(Path.Combine(_folder, "Program.cs"), Program);
         var run = new ProcessStartInfo("dotnet", ["run", "--disable-build-servers"]) { WorkingDirectory = _folder };
