@@ -20,9 +20,8 @@ internal sealed class CertificateFile
 
         // PEM is ASCII. Joined files can have several byte order marks and encodings, in which a reader of text would miss blocks.
         var text = Encoding.ASCII.GetString([.. bytes.Where(static b => b is > 0 and < 128)]);
-
-        // PemEncoding skips a block that is damaged or follows another without a line break. So it gets each block alone.
-        _blocks = [.. text.Split(Begin).Skip(1).Select(static rest => (rest.Split('-', 2)[0], Begin + rest))];
+        var lines = text.Split('\r', '\n').Where(static line => !line.TrimStart().StartsWith('#'));
+        _blocks = [.. string.Join('\n', lines).Split(Begin).Skip(1).Select(Isolate)];
     }
 
     /// <summary>Whether a key has OpenSSL's own encryption from before PKCS #8, which .NET can't read.</summary>
@@ -50,6 +49,14 @@ internal sealed class CertificateFile
 
         var encoded = type == X509ContentType.Cert ? [_bytes] : Decode("CERTIFICATE");
         return [.. encoded.Select(static der => X509CertificateLoader.LoadCertificate(der))];
+    }
+
+    /// <summary>PemEncoding skips a block that is damaged, or that has no white space around it. So it gets each block alone.</summary>
+    private static (string Label, string Pem) Isolate(string afterBegin)
+    {
+        var label = afterBegin.Split('-', 2)[0];
+        var end = $"-----END {label}-----";
+        return (label, Begin + afterBegin.Replace(end, end + "\n", StringComparison.Ordinal));
     }
 
     private X509ContentType GetBinaryType()

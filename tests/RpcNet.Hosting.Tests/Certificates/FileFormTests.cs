@@ -32,13 +32,13 @@ public sealed class FileFormTests : IDisposable
     public void Pem_AnyEncodingAndOrder_GivesTheSameIdentity()
     {
         var key = File.ReadAllText(_folder.File("tls.key")).Trim();
-        for (var seed = 0; seed < 16; seed++)
+        for (var seed = 0; seed < 32; seed++)
         {
             var random = new Random(seed);
             string[] blocks = [_leaf.ExportCertificatePem(), _authority.Issuer.ExportCertificatePem(), _authority.Root.ExportCertificatePem(), key];
             random.Shuffle(blocks);
             var encodings = random.GetItems([Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1], blocks.Length);
-            var (between, lineEnd) = (random.GetItems(["", "\n", "\nsubject=Müller\n"], 1)[0], random.GetItems(["\n", "\r\n", "\n  "], 1)[0]);
+            var (between, lineEnd) = (random.GetItems(["", "\n", "\nsubject=Müller\n", "Bag Attributes\n", "# next\n"], 1)[0], random.GetItems(["\n", "\r\n", "\n  "], 1)[0]);
             File.WriteAllBytes(_folder.File("all.pem"), [.. encodings.SelectMany((e, i) => e.GetPreamble().Concat(e.GetBytes((blocks[i] + between).ReplaceLineEndings(lineEnd))))]);
 
             var identity = new IdentityFiles(new RpcNetIdentityOptions { Path = "all.pem" }, "Key", _folder.Path).Load();
@@ -46,6 +46,17 @@ public sealed class FileFormTests : IDisposable
             Assert.Equal((seed, _leaf.Thumbprint, _authority.Issuer.Thumbprint), (seed, identity.Certificate.Thumbprint, Assert.Single(identity.Intermediates).Thumbprint));
             Assert.Equal(3, CertificateFiles.LoadAuthorities("all.pem", "Key", _folder.Path, _time.GetUtcNow()).Count);
         }
+    }
+
+    [Fact]
+    public void Authority_CommentedOut_IsNotTrusted()
+    {
+        var old = _authority.Issuer.ExportCertificatePem().Split('\n').Select(static line => $"# {line}");
+        File.WriteAllLines(_folder.File("all.pem"), [.. old, _authority.Root.ExportCertificatePem()]);
+
+        var authorities = CertificateFiles.LoadAuthorities("all.pem", "Key", _folder.Path, _time.GetUtcNow());
+
+        Assert.Equal(_authority.Root.Thumbprint, Assert.Single(authorities).Thumbprint);
     }
 
     [Fact]
