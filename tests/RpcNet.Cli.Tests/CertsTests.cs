@@ -27,6 +27,15 @@ public sealed class CertsTests : IDisposable
         await FailAsync("ca.key already exists. To replace it, use --force", "init", "--cluster", "orders");
     }
 
+    [Fact]
+    public async Task Show_FolderWithADamagedFile_NamesTheFile()
+    {
+        Directory.CreateDirectory(_tool.PathOf("certs"));
+        File.WriteAllText(_tool.PathOf("certs/cut.crt"), "-----BEGIN CERTIFICATE-----\nMIIB");
+
+        await FailAsync("cut.crt: The \"BEGIN CERTIFICATE\" block number 1 is incomplete", "show", _tool.PathOf("certs"));
+    }
+
     [Theory]
     [InlineData("--client", "web", "client 'web'")]
     [InlineData("--operator", "web", "operator 'web'")]

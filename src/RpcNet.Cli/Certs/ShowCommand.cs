@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cli.Commands;
 using RpcNet.Cluster;
@@ -29,7 +30,7 @@ internal static class ShowCommand
         var count = 0;
         foreach (var file in files)
         {
-            foreach (var certificate in new CertificateFile(File.ReadAllBytes(file)).LoadCertificates())
+            foreach (var certificate in Load(file))
             {
                 count++;
                 var left = certificate.NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime;
@@ -43,6 +44,18 @@ internal static class ShowCommand
         }
 
         return count > 0 ? hasExpired ? 1 : 0 : throw new IOException($"{path} has no certificates in PEM.");
+    }
+
+    private static X509Certificate2Collection Load(string file)
+    {
+        try
+        {
+            return new CertificateFile(File.ReadAllBytes(file)).LoadCertificates();
+        }
+        catch (CryptographicException e)
+        {
+            throw new IOException($"{file}: {e.Message}", e);
+        }
     }
 
     private static string PurposeOf(X509Certificate2 certificate)
