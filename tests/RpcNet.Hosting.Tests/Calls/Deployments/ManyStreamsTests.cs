@@ -160,7 +160,7 @@ public sealed class ManyStreamsTests : TargetTests
         await d.AdvanceAsync(2);
         Assert.Empty(Warnings);
 
-        await AssertCallsWaitAsync(d, client, "the server has set Limits:CallsPerConnection to 8");
+        await AssertCallsWaitAsync(d, client, "the server has set RpcLimits.CallsPerConnection to 8");
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class ManyStreamsTests : TargetTests
         var client = d.Client(TargetKind.Address);
         await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, DefaultLimit);
 
-        await AssertCallsWaitAsync(d, client, "the client has set Limits:CallsPerConnection to 100");
+        await AssertCallsWaitAsync(d, client, "the client has set RpcLimits.CallsPerConnection to 100");
     }
 
     [Fact]

@@ -205,12 +205,12 @@ internal sealed partial class StreamOverflow(
     {
         if (full.Limit != DefaultLimit)
         {
-            return $"the server has set Limits:CallsPerConnection to {full.Limit}";
+            return $"the server has set RpcLimits.CallsPerConnection to {full.Limit}";
         }
 
         if (options.Limits.CallsPerConnection < DefaultLimit)
         {
-            return $"the client has set Limits:CallsPerConnection to {options.Limits.CallsPerConnection}";
+            return $"the client has set RpcLimits.CallsPerConnection to {options.Limits.CallsPerConnection}";
         }
 
         if (ownSpareCalls == 0)
