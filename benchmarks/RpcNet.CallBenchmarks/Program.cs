@@ -146,7 +146,7 @@ try
 }
 catch (UsageException e)
 {
-    Console.Error.WriteLine($"rpcnet-loadtest: {e.Message}");
+    Console.Error.WriteLine($"RpcNet.CallBenchmarks: {e.Message}");
     return 2;
 }
 

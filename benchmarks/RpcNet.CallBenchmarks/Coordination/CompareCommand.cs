@@ -45,7 +45,7 @@ internal static class CompareCommand
         }
         catch (Exception e) when (e is ChildFailedException or IOException)
         {
-            Console.Error.WriteLine($"rpcnet-loadtest: {e.Message}");
+            Console.Error.WriteLine($"RpcNet.CallBenchmarks: {e.Message}");
             return 1;
         }
 

@@ -8,7 +8,7 @@ namespace RpcNet.CallBenchmarks.Coordination;
 /// <summary>Runs this program in a network namespace whose loopback has the MTU of a real network. Needs Linux, unshare and ip.</summary>
 internal static class NetworkNamespace
 {
-    private const string InsideVariable = "RPCNET_LOADTEST_NAMESPACE";
+    private const string InsideVariable = "RPCNET_BENCHMARK_NAMESPACE";
 
     /// <summary>Whether this process runs in a namespace that was made for it.</summary>
     public static bool IsInside => Environment.GetEnvironmentVariable(InsideVariable) is not null;

@@ -14,7 +14,7 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("rpcnet-loadtest-");
+    private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("rpcnet-benchmark-");
     private readonly List<ChildProcess> _servers = [];
     private ChildProcess _client = null!;
     private WindowResult? _start;

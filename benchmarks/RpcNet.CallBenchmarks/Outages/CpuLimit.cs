@@ -23,7 +23,7 @@ internal sealed class CpuLimit : IDisposable
         var (parent, file, value) = File.Exists($"{Root}/cgroup.controllers")
             ? (Root, "cpu.max", $"{quota} {PeriodMicroseconds}")
             : ($"{Root}/cpu", "cpu.cfs_quota_us", $"{quota}");
-        var limit = new CpuLimit(Path.Combine(parent, $"rpcnet-loadtest-{Guid.NewGuid():N}"));
+        var limit = new CpuLimit(Path.Combine(parent, $"rpcnet-benchmark-{Guid.NewGuid():N}"));
         try
         {
             Directory.CreateDirectory(limit._folder);

@@ -12,7 +12,7 @@ namespace RpcNet.CallBenchmarks.Paths;
 internal sealed class SimulatedPath : IDisposable
 {
     /// <summary>Set for the processes that use the path.</summary>
-    public const string Variable = "RPCNET_LOADTEST_PATH";
+    public const string Variable = "RPCNET_BENCHMARK_PATH";
 
     /// <summary>How many paths can exist at once. Each has its own second byte in the addresses.</summary>
     public const int MaxPaths = 128;

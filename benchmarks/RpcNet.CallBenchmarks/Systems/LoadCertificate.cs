@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RpcNet.CallBenchmarks.Systems;
 
-/// <summary>The certificate of a load test's server: made in its memory, known to its client by its bytes.</summary>
+/// <summary>The certificate of a benchmark's server: made in its memory, known to its client by its bytes.</summary>
 internal static class LoadCertificate
 {
     public static X509Certificate2 Create()

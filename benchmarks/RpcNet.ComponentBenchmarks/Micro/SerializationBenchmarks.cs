@@ -4,7 +4,7 @@ using RpcNet.Serialization;
 
 namespace RpcNet.ComponentBenchmarks.Micro;
 
-/// <summary>The default codec on a message like the load test's.</summary>
+/// <summary>The default codec on a message like that of RpcNet.CallBenchmarks.</summary>
 public class SerializationBenchmarks
 {
     private readonly ArrayBufferWriter<byte> _writer = new(1 << 20);

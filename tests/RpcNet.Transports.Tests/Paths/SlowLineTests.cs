@@ -2,7 +2,7 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Paths;
 
-/// <summary>The load test's command <c>bottlenecks</c> measures many more lines, beside TCP.</summary>
+/// <summary>The command <c>bottlenecks</c> of RpcNet.CallBenchmarks measures many more lines, beside TCP.</summary>
 [Tier(Tier.CI)]
 public sealed class SlowLineTests
 {

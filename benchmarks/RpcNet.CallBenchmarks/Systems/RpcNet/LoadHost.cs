@@ -9,7 +9,7 @@ namespace RpcNet.CallBenchmarks.Systems;
 internal static class LoadHost
 {
     /// <summary>The environment variable with the folder in which the members of one cluster keep their development certificates.</summary>
-    public const string CertificatesVariable = "RPCNET_LOADTEST_CERTIFICATES";
+    public const string CertificatesVariable = "RPCNET_BENCHMARK_CERTIFICATES";
 
     public static HostApplicationBuilder Create(ITransport transport, string? environment = null)
     {
