@@ -17,6 +17,12 @@ internal static class BalancingCommand
               select     the cost of a selection: table and selection.json
             """;
 
+        if (args.Contains("--help") || args.Contains("-h"))
+        {
+            Console.WriteLine(Usage);
+            return 0;
+        }
+
         var verb = args.FirstOrDefault(static a => !a.StartsWith('-')) ?? "simulate";
         var folder = Option("--out") ?? ".";
         var seconds = double.Parse(Option("--seconds") ?? "30", CultureInfo.InvariantCulture);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
@@ -13,6 +14,12 @@ internal static class CachesCommand
         if (args is ["member", .. var settings])
         {
             await Member.RunAsync(settings);
+            return 0;
+        }
+
+        if (args is ["--help" or "-h"])
+        {
+            Console.WriteLine("usage: caches [settings of the members, such as --RpcNet:Transport:Engine=Tcp]; needs redis-server");
             return 0;
         }
 
@@ -61,6 +68,11 @@ internal static class CachesCommand
                 Console.WriteLine(
                     $"{backplane.Key,-9} {sent.Count,15} {sent.Count(static g => g.Count() == 2),9} {sorted[Rounds / 2],11:0} {sorted[Rounds * 9 / 10],8:0} {sorted[Rounds * 99 / 100],8:0}");
             }
+        }
+        catch (Win32Exception e) when (processes.Count == 0)
+        {
+            Console.Error.WriteLine($"caches needs redis-server on the PATH. {e.Message}");
+            return 1;
         }
         finally
         {

@@ -5,12 +5,22 @@ namespace RpcNet.ComponentBenchmarks.Transports;
 /// <summary>The engines without RPC.</summary>
 internal static class TransportsCommand
 {
+    private const string Usage = """
+        usage: transports [bare|idle|faults] [options]
+
+          (no word)   the rates of each engine
+          bare        the ngtcp2 engine beside a plain libngtcp2 loop
+          idle        what idle connections cost, and whether they answer
+          faults      transfers over a path with delay and loss; "faults --help" lists its options
+
+          --seconds N       the length of a round (2; bare: 1)
+          --rounds N        the rounds of each scenario (3; bare: 12)
+          --scenarios A,…   only the scenarios whose names begin like this, such as bulk or handshakes
+          --connections N   the idle connections (10000)
+        """;
+
     public static async Task<int> RunAsync(string[] args)
     {
-        // Usage: transports [--seconds N] [--rounds N] [--scenarios a,b,…]
-        //        transports bare [--seconds N] [--rounds N] [--scenarios a,b,…]      the ngtcp2 engine beside a bare libngtcp2 loop
-        //        transports idle [--connections N]               what idle connections cost, and whether they answer
-        //        transports faults [--help]
         if (args is ["faults", ..])
         {
             if (args.Contains("--help"))
@@ -20,6 +30,18 @@ internal static class TransportsCommand
             }
 
             return await FaultFigures.RunAsync(Text, name => args.Contains(name));
+        }
+
+        if (args.Contains("--help") || args.Contains("-h"))
+        {
+            Console.WriteLine(Usage);
+            return 0;
+        }
+
+        if (args is [not ("bare" or "idle") and var word, ..] && !word.StartsWith('-'))
+        {
+            Console.Error.WriteLine(Usage);
+            return 2;
         }
 
         var seconds = Number("--seconds", 2);
