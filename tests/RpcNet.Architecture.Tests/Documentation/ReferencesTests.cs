@@ -92,8 +92,7 @@ public sealed partial class ReferencesTests
     public void Arguments_AreKnownToTheirPrograms()
     {
         CheckAll(ProgramArgument(), static (_, command) => Knows(command.Groups["project"].Value, command.Groups["word"].Value));
-        CheckAll(Scenario(), static (_, command) => Knows("tools/RpcNet.Simulator", command.Groups["word"].Value)
-            || Knows("src/RpcNet.Testing/Compatibility", command.Groups["word"].Value));
+        CheckAll(Scenario(), static (_, command) => Knows("tools/RpcNet.Simulator", command.Groups["word"].Value));
 
         static bool Knows(string project, string word) => Below(project, "*.cs")
             .Any(file => File.ReadAllText(file).Contains($"\"{word}\"", StringComparison.Ordinal));

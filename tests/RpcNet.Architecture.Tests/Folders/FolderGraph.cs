@@ -12,8 +12,6 @@ namespace RpcNet.Architecture.Tests.Folders;
 /// </remarks>
 internal sealed class FolderGraph
 {
-    private const string Compatibility = "Compatibility";
-
     private readonly SortedDictionary<string, SortedDictionary<string, SortedSet<string>>> _uses = new(StringComparer.Ordinal);
 
     /// <summary>Reads the sources of a project.</summary>
@@ -42,9 +40,9 @@ internal sealed class FolderGraph
 
     private void AddUses(SemanticModel model)
     {
-        foreach (var (symbol, type) in ProjectSources.FindUses(model, model.SyntaxTree.GetRoot()))
+        foreach (var (_, type) in ProjectSources.FindUses(model, model.SyntaxTree.GetRoot()))
         {
-            if (FindDeclaration(symbol, type) is not { } declaration)
+            if (type.DeclaringSyntaxReferences.FirstOrDefault()?.SyntaxTree is not { } declaration)
             {
                 continue;
             }
@@ -64,12 +62,6 @@ internal sealed class FolderGraph
             }
         }
     }
-
-    /// <summary>A partial type belongs to its main folder, but its obsolete members don't.</summary>
-    private static SyntaxTree? FindDeclaration(ISymbol? symbol, INamedTypeSymbol? type) =>
-        symbol is not (null or INamedTypeSymbol) && symbol.DeclaringSyntaxReferences is [{ SyntaxTree: { } own }] && FolderOf(own) == Compatibility
-            ? own
-            : type?.DeclaringSyntaxReferences.Select(static d => d.SyntaxTree).OrderBy(static tree => FolderOf(tree) == Compatibility).FirstOrDefault();
 
     private static string[] SplitFolders(SyntaxTree tree) => Path.GetDirectoryName(tree.FilePath)!.Split(Path.DirectorySeparatorChar);
 
