@@ -10,6 +10,10 @@ namespace RpcNet.TestKit;
 /// </summary>
 public sealed class TieredFramework : XunitTestFramework
 {
+    // The exit code 8 means that no test ran, as in a project whose tests all belong to other tiers. The option
+    // --ignore-exit-code would also reach "dotnet run", where xUnit's own command line refuses it.
+    public TieredFramework() => Environment.SetEnvironmentVariable("TESTINGPLATFORM_EXITCODE_IGNORE", "8");
+
     protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
         new Discoverer(base.CreateDiscoverer(assembly), TestRun.Selection);
 
