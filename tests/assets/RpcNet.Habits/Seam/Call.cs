@@ -14,7 +14,8 @@ internal abstract class Call
 
     public abstract CancellationToken CancellationToken { get; }
 
-    public abstract bool HasDeadline { get; }
+    /// <summary>The time until the deadline, or null if the call has none.</summary>
+    public abstract TimeSpan? RemainingTime { get; }
 
     public abstract void AddHeader(string key, string value);
 

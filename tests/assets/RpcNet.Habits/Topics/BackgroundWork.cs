@@ -157,7 +157,7 @@ internal static class BackgroundWork
     {
         var backend = await stage.ServeAsync(new()
         {
-            Ask = async (_, call) => call.HasDeadline ? "a deadline" : "no deadline",
+            Ask = async (_, call) => call.RemainingTime is null ? "no deadline" : "a deadline",
         });
         var shop = await stage.ConnectAsync(new ServerPlan
         {

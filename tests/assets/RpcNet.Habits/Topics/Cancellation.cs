@@ -80,7 +80,7 @@ internal static class Cancellation
         return outcome is "Unknown" or "Internal" ? "a server error" : outcome;
     }
 
-    /// <summary>When its token is cancelled, the handler calls a backend without that token.</summary>
+    /// <summary>When its token is cancelled and its deadline has passed, the handler calls a backend without that token.</summary>
     private static async Task<IShop> ConnectToRefundingShopAsync(Stage stage, Gate gate, Signal cleanup)
     {
         var backend = await stage.ConnectAsync(new ServerPlan());
@@ -96,6 +96,12 @@ internal static class Cancellation
                 }
                 finally
                 {
+                    // The server's deadline is later than the caller's, by the time that the request took to arrive.
+                    while (call.RemainingTime > TimeSpan.Zero)
+                    {
+                        await Task.Delay(1);
+                    }
+
                     var refund = await backend.AskAsync("refunded").OutcomeAsync();
                     cleanup.Set($"scope {resource.State}, {refund}");
                 }

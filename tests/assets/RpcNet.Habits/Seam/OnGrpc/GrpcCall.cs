@@ -12,7 +12,7 @@ internal sealed class GrpcCall(IServiceProvider services, CallOptions options) :
 
     public override CancellationToken CancellationToken => options.CancellationToken;
 
-    public override bool HasDeadline => options.Deadline < DateTime.MaxValue;
+    public override TimeSpan? RemainingTime => options.Deadline < DateTime.MaxValue ? options.Deadline - DateTime.UtcNow : null;
 
     public static GrpcCall Of(ServerCallContext context, object? request = null)
     {

@@ -10,7 +10,7 @@ internal sealed class RpcNetCall(RpcCallContext context, IServiceProvider servic
 
     public override CancellationToken CancellationToken => token;
 
-    public override bool HasDeadline => context.RemainingTime is not null;
+    public override TimeSpan? RemainingTime => context.RemainingTime;
 
     public override void AddHeader(string key, string value) => context.RequestMetadata.Add(key, value);
 
