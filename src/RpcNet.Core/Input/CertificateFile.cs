@@ -12,6 +12,7 @@ internal sealed class CertificateFile
     private const byte DerSequence = 0x30;
 
     private readonly byte[] _bytes;
+    private readonly string _text;
     private readonly List<(string Label, string Pem)> _blocks;
 
     public CertificateFile(byte[] bytes)
@@ -20,8 +21,8 @@ internal sealed class CertificateFile
 
         // PEM is ASCII. Joined files can have several byte order marks and encodings, in which a reader of text would miss blocks.
         var text = Encoding.ASCII.GetString([.. bytes.Where(static b => b is > 0 and < 128)]);
-        var lines = text.Split('\r', '\n').Where(static line => !line.TrimStart().StartsWith('#'));
-        _blocks = [.. string.Join('\n', lines).Split(Begin).Skip(1).Select(Isolate)];
+        _text = string.Join('\n', text.Split('\r', '\n').Where(static line => !line.TrimStart().StartsWith('#')));
+        _blocks = [.. _text.Split(Begin).Skip(1).Select(Isolate)];
     }
 
     /// <summary>Whether a key has OpenSSL's own encryption from before PKCS #8, which .NET can't read.</summary>
@@ -78,7 +79,16 @@ internal sealed class CertificateFile
 
     private IEnumerable<byte[]> Decode(string label)
     {
-        foreach (var (index, (_, pem)) in _blocks.Where(b => b.Label == label).Index())
+        var blocks = _blocks.FindAll(b => b.Label == label);
+
+        // Editors replace dashes, so they aren't required. A space belongs to a longer label, such as CERTIFICATE REQUEST.
+        var ends = _text.Split($"END {label}").Skip(1).Count(static rest => !rest.StartsWith(' '));
+        if (ends > blocks.Count)
+        {
+            throw new CryptographicException($"A block lacks its \"BEGIN {label}\" line, or that line is damaged.");
+        }
+
+        foreach (var (index, (_, pem)) in blocks.Index())
         {
             if (!PemEncoding.TryFind(pem, out var fields))
             {

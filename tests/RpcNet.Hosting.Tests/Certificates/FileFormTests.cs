@@ -6,6 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Tests.Support;
+using RpcNet.Input;
 using RpcNet.Testing;
 
 namespace RpcNet.Hosting.Tests.Certificates;
@@ -57,6 +58,34 @@ public sealed class FileFormTests : IDisposable
         var authorities = CertificateFiles.LoadAuthorities("all.pem", "Key", _folder.Path, _time.GetUtcNow());
 
         Assert.Equal(_authority.Root.Thumbprint, Assert.Single(authorities).Thumbprint);
+    }
+
+    [Theory]
+    [InlineData("-----BEGIN", "# a comment without a line break-----BEGIN")]
+    [InlineData("-----BEGIN", "----BEGIN")]
+    [InlineData("BEGIN ", "BEGIN X")]
+    [InlineData("-----", "\u2014\u2013")]
+    public void Block_WithADamagedFirstLine_IsRefused(string intact, string damaged)
+    {
+        CertificateFile WithDamagedSecond(string label)
+        {
+            var pem = PemEncoding.WriteString(label, _leaf.RawData);
+            return new(Encoding.UTF8.GetBytes($"{pem}\n{pem.Replace(intact, damaged)}"));
+        }
+
+        var list = Assert.Throws<CryptographicException>(() => WithDamagedSecond("X509 CRL").RevocationLists.ToList());
+        var certificate = Assert.Throws<CryptographicException>(() => WithDamagedSecond("CERTIFICATE").LoadCertificates());
+
+        Assert.Contains("lacks its \"BEGIN X509 CRL\" line", list.Message);
+        Assert.Contains("lacks its \"BEGIN CERTIFICATE\" line", certificate.Message);
+    }
+
+    [Fact]
+    public void Certificate_BesideASigningRequest_IsRead()
+    {
+        var text = PemEncoding.WriteString("CERTIFICATE REQUEST", [1, 2, 3]) + _leaf.ExportCertificatePem();
+
+        Assert.Equal(_leaf, Assert.Single(new CertificateFile(Encoding.UTF8.GetBytes(text)).LoadCertificates()));
     }
 
     [Fact]
