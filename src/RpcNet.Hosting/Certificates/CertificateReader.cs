@@ -54,14 +54,14 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
             Revoked = revoked,
             RevocationProblem = revocationProblem,
         };
-        if (problems.Count == before && member && !options.Cluster.AllowAnonymous && set.Client is null && own is { } lacking)
+        var mustProveMembership = problems.Count == before && member && !options.Cluster.AllowAnonymous;
+        if (mustProveMembership && set.Client is null && own is { } lacking)
         {
             problems.Add(
                 $"{Key}:Path = '{options.Path}': the certificate '{lacking.Certificate.Subject}' lacks the client authentication usage, which members "
                 + $"of a cluster need; use one that has it, or set {Key}:Client to the name of one.");
         }
-
-        if (problems.Count == before && member && !options.Cluster.AllowAnonymous)
+        else if (mustProveMembership)
         {
             CheckMembership(sources, set, problems);
         }
