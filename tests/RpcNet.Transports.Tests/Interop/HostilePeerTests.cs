@@ -11,6 +11,7 @@ namespace RpcNet.Transports.Tests.Interop;
 /// the listener ends its connection or bears it, serves the others meanwhile, and its memory stays bounded.
 /// </summary>
 [Tier(Tier.CI)]
+[TestClass(DisableParallelization = true)]
 public sealed class HostilePeerTests(CertificateFiles files) : IClassFixture<CertificateFiles>
 {
     private const string Alpn = "rpcnet-hostile/1";
