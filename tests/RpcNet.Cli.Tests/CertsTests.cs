@@ -33,7 +33,7 @@ public sealed class CertsTests : IDisposable
         Directory.CreateDirectory(_tool.PathOf("certs"));
         File.WriteAllText(_tool.PathOf("certs/cut.crt"), "-----BEGIN CERTIFICATE-----\nMIIB");
 
-        await FailAsync("cut.crt: The \"BEGIN CERTIFICATE\" block number 1 is incomplete", "show", _tool.PathOf("certs"));
+        await FailAsync("cut.crt: The PEM block in line 1 is incomplete", "show", _tool.PathOf("certs"));
     }
 
     [Theory]

@@ -1,75 +1,97 @@
+using System.Buffers.Text;
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace RpcNet.Input;
 
 /// <summary>The certificates, keys and revocation lists in a file: PEM blocks, one item in DER, or PKCS #12.</summary>
-internal sealed class CertificateFile
+/// <remarks>
+/// Any text can stand between the blocks, but no encoded data. PemEncoding skips what it can't read, so with that class
+/// alone, a file could lose an authority or a revocation list unnoticed.
+/// </remarks>
+internal sealed partial class CertificateFile
 {
     public const string EncryptedKey = "ENCRYPTED PRIVATE KEY";
-    private const string Begin = "-----BEGIN ";
     private const byte DerSequence = 0x30;
 
-    private readonly byte[] _bytes;
-    private readonly string _text;
-    private readonly List<(string Label, string Pem)> _blocks;
+    private readonly byte[]? _der;
+    private readonly string _text = "";
+    private readonly Match[] _parts = [];
 
     public CertificateFile(byte[] bytes)
     {
-        _bytes = bytes;
+        if (IsOneDerItem(bytes))
+        {
+            _der = bytes;
+            return;
+        }
 
-        // PEM is ASCII. Joined files can have several byte order marks and encodings, in which a reader of text would miss blocks.
-        var text = Encoding.ASCII.GetString([.. bytes.Where(static b => b is > 0 and < 128)]);
-        _text = string.Join('\n', text.Split('\r', '\n').Where(static line => !line.TrimStart().StartsWith('#')));
-        _blocks = [.. _text.Split(Begin).Skip(1).Select(Isolate)];
+        // PEM is ASCII, and so is UTF-16 without its zero bytes. Joined files can have several encodings.
+        _text = Encoding.Latin1.GetString(bytes).Replace("\0", "", StringComparison.Ordinal);
+        _parts = EncodedData.Matches(_text).ToArray();
     }
 
     /// <summary>Whether a key has OpenSSL's own encryption from before PKCS #8, which .NET can't read.</summary>
-    public bool HasLegacyEncryption => _blocks.Exists(static b => b.Pem.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal));
+    public bool HasLegacyEncryption => _text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal);
 
     /// <summary>The contents of a PKCS #12 file; null for other files.</summary>
-    public byte[]? Bundle => GetBinaryType() == X509ContentType.Pkcs12 ? _bytes : null;
+    public byte[]? Bundle => GetDerType() == X509ContentType.Pkcs12 ? _der : null;
 
     /// <summary>The complete private keys in PEM, with their labels.</summary>
     public IEnumerable<(string Label, string Pem)> Keys =>
-        _blocks.Where(static b => b.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal) && PemEncoding.TryFind(b.Pem, out _));
+        from part in _parts
+        let label = part.Groups["label"].Value
+        where label.EndsWith("PRIVATE KEY", StringComparison.Ordinal) && PemEncoding.TryFind(part.ValueSpan, out _)
+        select (label, part.Value);
 
-    /// <exception cref="CryptographicException">A list is damaged.</exception>
-    public IEnumerable<byte[]> RevocationLists => _blocks.Count == 0 && _bytes is [DerSequence, ..] ? [_bytes] : Decode("X509 CRL");
+    /// <exception cref="CryptographicException">The file has data that can't be read.</exception>
+    public IEnumerable<byte[]> RevocationLists => _der is null ? Decode("X509 CRL") : [_der];
+
+    /// <summary>Finds the blocks and the encoded data outside them, except for what is commented out with #.</summary>
+    [GeneratedRegex(
+        """
+        # A block, or only its first line. The bound keeps a file without line breaks quick to read.
+        -----BEGIN[ ] (?<!\#[^\r\n]{0,200})
+            (?: (?<label>[A-Z0-9 ]+)----- (?<body>(?>[^-]+|-(?!-))*) -----END[ ]\k<label>----- )?
+
+        # The first line of Base64 in a certificate, a revocation list or a key.
+        | (?<![A-Za-z0-9+/] | \#[ \t]*) M[HI][A-Za-z0-9+/]{62}
+
+        # The same start in DER: a long sequence that begins with a sequence.
+        | (?<der>\x30[\x81-\x84][\x01-\xFF]{1,4}\x30)
+        """,
+        RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex EncodedData { get; }
 
     /// <summary>Loads the certificates, without keys, in the order of the file. It doesn't open PKCS #12.</summary>
-    /// <exception cref="CryptographicException">A certificate is damaged, or in PKCS #7.</exception>
+    /// <exception cref="CryptographicException">The file has data that can't be read.</exception>
     public X509Certificate2Collection LoadCertificates()
     {
-        var type = GetBinaryType();
-        if (type == X509ContentType.Pkcs7 || _blocks.Exists(static b => b.Label == "PKCS7"))
+        var encoded = GetDerType() switch
         {
-            throw new CryptographicException("PKCS #7 isn't supported. Convert it to PEM with `openssl pkcs7 -print_certs`.");
-        }
-
-        var encoded = type == X509ContentType.Cert ? [_bytes] : Decode("CERTIFICATE");
+            X509ContentType.Cert => [_der!],
+            X509ContentType.Pkcs7 => throw CreatePkcs7Error(),
+            _ => Decode("CERTIFICATE"),
+        };
         return [.. encoded.Select(static der => X509CertificateLoader.LoadCertificate(der))];
     }
 
-    /// <summary>PemEncoding skips a block that is damaged, or that has no white space around it. So it gets each block alone.</summary>
-    private static (string Label, string Pem) Isolate(string afterBegin)
-    {
-        var label = afterBegin.Split('-', 2)[0];
-        var end = $"-----END {label}-----";
-        return (label, Begin + afterBegin.Replace(end, end + "\n", StringComparison.Ordinal));
-    }
+    private static bool IsOneDerItem(byte[] bytes) =>
+        bytes is [DerSequence, ..]
+        && AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out _, out _, out var length)
+        && !bytes.AsSpan(length).ContainsAnyExcept("\0\r\n "u8);
 
-    private X509ContentType GetBinaryType()
-    {
-        if (_blocks.Count > 0 || _bytes.Length == 0)
-        {
-            return X509ContentType.Unknown;
-        }
+    private static CryptographicException CreatePkcs7Error() =>
+        new("PKCS #7 isn't supported. Convert it to PEM with `openssl pkcs7 -print_certs`.");
 
+    private X509ContentType GetDerType()
+    {
         try
         {
-            return X509Certificate2.GetCertContentType(_bytes);
+            return _der is null ? X509ContentType.Unknown : X509Certificate2.GetCertContentType(_der);
         }
         catch (CryptographicException)
         {
@@ -77,25 +99,43 @@ internal sealed class CertificateFile
         }
     }
 
-    private IEnumerable<byte[]> Decode(string label)
+    private IEnumerable<byte[]> Decode(string wanted)
     {
-        var blocks = _blocks.FindAll(b => b.Label == label);
-
-        // Editors replace dashes, so they aren't required. A space belongs to a longer label, such as CERTIFICATE REQUEST.
-        var ends = _text.Split($"END {label}").Skip(1).Count(static rest => !rest.StartsWith(' '));
-        if (ends > blocks.Count)
+        foreach (var part in _parts)
         {
-            throw new CryptographicException($"A block lacks its \"BEGIN {label}\" line, or that line is damaged.");
-        }
-
-        foreach (var (index, (_, pem)) in blocks.Index())
-        {
-            if (!PemEncoding.TryFind(pem, out var fields))
+            var label = part.Groups["label"].Value;
+            if (label == wanted)
             {
-                throw new CryptographicException($"The \"BEGIN {label}\" block number {index + 1} is incomplete or damaged.");
+                yield return DecodeBody(part);
             }
-
-            yield return Convert.FromBase64String(pem[fields.Base64Data]);
+            else if (part.Groups["der"].Success)
+            {
+                throw new CryptographicException(
+                    "DER data is incomplete, or joined with other data. Convert each part to PEM before you join them.");
+            }
+            else if (label.Length == 0)
+            {
+                throw CreateDamageError(part);
+            }
+            else if (label is "PKCS7" or "CMS")
+            {
+                throw CreatePkcs7Error();
+            }
+            else if (label.EndsWith(wanted, StringComparison.Ordinal))
+            {
+                throw new CryptographicException($"\"BEGIN {label}\" isn't supported. Convert it with `openssl x509`.");
+            }
         }
     }
+
+    private byte[] DecodeBody(Match block)
+    {
+        var body = block.Groups["body"].ValueSpan;
+        var der = new byte[Base64.IsValid(body, out var length) ? length : 0];
+        return Convert.TryFromBase64Chars(body, der, out _) ? der : throw CreateDamageError(block);
+    }
+
+    private CryptographicException CreateDamageError(Match part) => new(
+        $"The PEM block in line {_text.AsSpan(0, part.Index).Count('\n') + 1} is incomplete or damaged. It needs intact "
+        + "BEGIN and END lines. To leave it out, start each of its lines with #.");
 }

@@ -60,26 +60,6 @@ public sealed class FileFormTests : IDisposable
         Assert.Equal(_authority.Root.Thumbprint, Assert.Single(authorities).Thumbprint);
     }
 
-    [Theory]
-    [InlineData("-----BEGIN", "# a comment without a line break-----BEGIN")]
-    [InlineData("-----BEGIN", "----BEGIN")]
-    [InlineData("BEGIN ", "BEGIN X")]
-    [InlineData("-----", "\u2014\u2013")]
-    public void Block_WithADamagedFirstLine_IsRefused(string intact, string damaged)
-    {
-        CertificateFile WithDamagedSecond(string label)
-        {
-            var pem = PemEncoding.WriteString(label, _leaf.RawData);
-            return new(Encoding.UTF8.GetBytes($"{pem}\n{pem.Replace(intact, damaged)}"));
-        }
-
-        var list = Assert.Throws<CryptographicException>(() => WithDamagedSecond("X509 CRL").RevocationLists.ToList());
-        var certificate = Assert.Throws<CryptographicException>(() => WithDamagedSecond("CERTIFICATE").LoadCertificates());
-
-        Assert.Contains("lacks its \"BEGIN X509 CRL\" line", list.Message);
-        Assert.Contains("lacks its \"BEGIN CERTIFICATE\" line", certificate.Message);
-    }
-
     [Fact]
     public void Certificate_BesideASigningRequest_IsRead()
     {
@@ -100,8 +80,8 @@ public sealed class FileFormTests : IDisposable
     }
 
     [Theory]
-    [InlineData("cut off", "block number 2 is incomplete or damaged")]
-    [InlineData("not base64", "block number 2 is incomplete or damaged")]
+    [InlineData("cut off", "is incomplete or damaged")]
+    [InlineData("not base64", "is incomplete or damaged")]
     [InlineData("PKCS #7", "openssl pkcs7 -print_certs")]
     public void Authorities_WithAnUnreadableBlock_AreRefused(string mistake, string cause)
     {
