@@ -31,7 +31,7 @@ internal sealed partial class CertificateFile
 
         // PEM is ASCII, and so is UTF-16 without its zero bytes. Joined files can have several encodings.
         _text = Encoding.Latin1.GetString(bytes).Replace("\0", "", StringComparison.Ordinal);
-        _parts = EncodedData.Matches(_text).ToArray();
+        _parts = [.. Part.Matches(_text).Where(static part => !part.Groups["comment"].Success)];
     }
 
     /// <summary>Whether a key has OpenSSL's own encryption from before PKCS #8, which .NET can't read.</summary>
@@ -50,21 +50,24 @@ internal sealed partial class CertificateFile
     /// <exception cref="CryptographicException">The file has data that can't be read.</exception>
     public IEnumerable<byte[]> RevocationLists => _der is null ? Decode("X509 CRL") : [_der];
 
-    /// <summary>Finds the blocks and the encoded data outside them, except for what is commented out with #.</summary>
+    /// <summary>Finds blocks and comments. A match without a group is a piece of a damaged block.</summary>
     [GeneratedRegex(
         """
-        # A block, or only its first line. The bound keeps a file without line breaks quick to read.
-        -----BEGIN[ ] (?<!\#[^\r\n]{0,200})
-            (?: (?<label>[A-Z0-9 ]+)----- (?<body>(?>[^-]+|-(?!-))*) -----END[ ]\k<label>----- )?
+        -----BEGIN[ ](?<label>[^-\r\n]+)----- (?<body>(?>[^-]+|-(?!-))*) -----END[ ]\k<label>-----
+        | -----(?:BEGIN|END)[ ]
 
-        # The first line of Base64 in a certificate, a revocation list or a key.
-        | (?<![A-Za-z0-9+/] | \#[ \t]*) M[HI][A-Za-z0-9+/]{62}
+        # How a certificate, a revocation list or a key starts in Base64. It's longer than a SHA-256 hash.
+        | (?<![A-Za-z0-9+/]) M[HI][A-Za-z0-9+/]{46}
 
-        # The same start in DER: a long sequence that begins with a sequence.
+        # How it starts in DER: a long sequence that begins with a sequence.
         | (?<der>\x30[\x81-\x84][\x01-\xFF]{1,4}\x30)
+
+        # A block on a comment's line may be left out on purpose, or may have lost its line breaks.
+        | \#[^\r\n]*?-----[ ]*M[HI]
+        | (?<comment>\#[^\r\n]*)
         """,
         RegexOptions.IgnorePatternWhitespace)]
-    private static partial Regex EncodedData { get; }
+    private static partial Regex Part { get; }
 
     /// <summary>Loads the certificates, without keys, in the order of the file. It doesn't open PKCS #12.</summary>
     /// <exception cref="CryptographicException">The file has data that can't be read.</exception>
@@ -82,7 +85,7 @@ internal sealed partial class CertificateFile
     private static bool IsOneDerItem(byte[] bytes) =>
         bytes is [DerSequence, ..]
         && AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out _, out _, out var length)
-        && !bytes.AsSpan(length).ContainsAnyExcept("\0\r\n "u8);
+        && !bytes.AsSpan(length).ContainsAnyExceptInRange((byte)0, (byte)' ');
 
     private static CryptographicException CreatePkcs7Error() =>
         new("PKCS #7 isn't supported. Convert it to PEM with `openssl pkcs7 -print_certs`.");
@@ -111,7 +114,8 @@ internal sealed partial class CertificateFile
             else if (part.Groups["der"].Success)
             {
                 throw new CryptographicException(
-                    "DER data is incomplete, or joined with other data. Convert each part to PEM before you join them.");
+                    $"Line {GetLine(part)} has DER data that is incomplete, or joined with other data. "
+                    + "Convert each part to PEM before you join them.");
             }
             else if (label.Length == 0)
             {
@@ -121,7 +125,7 @@ internal sealed partial class CertificateFile
             {
                 throw CreatePkcs7Error();
             }
-            else if (label.EndsWith(wanted, StringComparison.Ordinal))
+            else if (label.EndsWith(wanted, StringComparison.OrdinalIgnoreCase))
             {
                 throw new CryptographicException($"\"BEGIN {label}\" isn't supported. Convert it with `openssl x509`.");
             }
@@ -132,10 +136,17 @@ internal sealed partial class CertificateFile
     {
         var body = block.Groups["body"].ValueSpan;
         var der = new byte[Base64.IsValid(body, out var length) ? length : 0];
-        return Convert.TryFromBase64Chars(body, der, out _) ? der : throw CreateDamageError(block);
+        if (!Convert.TryFromBase64Chars(body, der, out _) || !IsOneDerItem(der))
+        {
+            throw CreateDamageError(block);
+        }
+
+        return der;
     }
 
     private CryptographicException CreateDamageError(Match part) => new(
-        $"The PEM block in line {_text.AsSpan(0, part.Index).Count('\n') + 1} is incomplete or damaged. It needs intact "
-        + "BEGIN and END lines. To leave it out, start each of its lines with #.");
+        $"The PEM block in line {GetLine(part)} is incomplete or damaged. Repair or remove it. "
+        + "BEGIN and END each need a line of their own.");
+
+    private int GetLine(Match part) => _text.AsSpan(0, part.Index).Count('\n') + 1;
 }

@@ -21,6 +21,8 @@ public sealed class JoinedFileTests
         "# Copy a self-signed one from -----BEGIN {0}----- to -----END {0}-----\n",
         " # END {0}\n",
         "0 s:CN = Főtanúsítvány 上\n",
+        $"#~ MII{new string('A', 61)}\n",
+        "-----BEGIN X9.42 DH PARAMETERS-----\nMAA=\n-----END X9.42 DH PARAMETERS-----\n",
         "",
     ]);
 
@@ -28,7 +30,7 @@ public sealed class JoinedFileTests
     [
         "joined onto a comment", "on a comment's line", "first line commented out", "dash missing", "other label",
         "typographic dashes", "typographic dashes and spaces", "no first line", "cut off", "cut off early",
-        "not Base64",
+        "not Base64", "start missing", "two in one", "after a long comment",
     ]);
 
     public static MatrixTheoryData<string, string> Joins => new(Labels, ["DER DER", "DER PEM", "PEM DER"]);
@@ -42,6 +44,14 @@ public sealed class JoinedFileTests
         var pem = PemEncoding.WriteString(label, der);
 
         Assert.Equal([der, der], Read(label, Encoding.UTF8.GetBytes(text + pem + text + pem + text)));
+    }
+
+    [Fact]
+    public void Comment_InUtf16_IsNotTakenForDer()
+    {
+        var text = $"# 社内システムのためのルート証明書\n{PemEncoding.WriteString(Certificate, CreateDer(Certificate))}";
+
+        Assert.Single(Read(Certificate, Encoding.Unicode.GetBytes(text)));
     }
 
     [Theory]
@@ -61,6 +71,9 @@ public sealed class JoinedFileTests
             "no first line" => (pem.Split('\n', 2)[1], 0),
             "cut off" => (pem[..150], 0),
             "cut off early" => (pem[..35], 0),
+            "start missing" => (pem[100..], pem.AsSpan(100).Count('\n') - 1),
+            "two in one" => (PemEncoding.WriteString(label, [.. CreateDer(label), .. CreateDer(label)]), 0),
+            "after a long comment" => ("#".PadRight(300) + pem.Replace('\n', ' '), 0),
             _ => (pem.Insert(100, "!"), 0),
         };
 
@@ -95,7 +108,7 @@ public sealed class JoinedFileTests
     [InlineData(Certificate)]
     [InlineData(List)]
     public void Der_WithAFinalLineBreak_IsRead(string label) =>
-        Assert.Single(Read(label, [.. CreateDer(label), .. "\r\n"u8]));
+        Assert.Single(Read(label, [.. CreateDer(label), .. "\r\n\u001A"u8]));
 
     [Theory]
     [InlineData(Certificate, "TRUSTED CERTIFICATE", "openssl x509")]
@@ -113,7 +126,7 @@ public sealed class JoinedFileTests
     [Fact]
     public void List_Large_IsDecodedWithoutCopiesOfItsText()
     {
-        var der = new byte[3_000_000];
+        byte[] der = [0x30, 0x83, 0x30, 0, 0, .. new byte[0x30_0000]];
         var file = Encoding.ASCII.GetBytes(PemEncoding.WriteString(List, der));
         var before = GC.GetAllocatedBytesForCurrentThread();
 
