@@ -44,6 +44,7 @@ public sealed class LastingSilenceTests : IConnectionHandler
         await using var proxy = new UdpFaultProxy(listener.LocalEndPoint);
         await using var channel = await ConnectAsync(Create(client), proxy.EndPoint);
         await Eventually.True(() => PeerWatch.Of(_accepted)!.Tether!.IsAttached, Limit);
+        await Eventually.True(() => PeerWatch.Of(_accepted)!.IdleTimeout < s_long, Limit);
         proxy.ToClient = proxy.ToTarget = new UdpFaults { LossRate = 1 };
         await AssertBothEndAsync(channel);
     }
