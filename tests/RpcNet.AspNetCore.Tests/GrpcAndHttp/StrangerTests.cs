@@ -75,9 +75,15 @@ public sealed class StrangerTests
         Outcome? refused = null;
         while (refused is null && calls.Count < 200)
         {
+            var waitingBefore = Volatile.Read(ref waiting);
             calls.Add(deployment.CallAsync(door, call));
-            await Eventually.True(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) == calls.Count);
-            refused = calls[^1].IsCompleted ? await calls[^1] : null;
+            await Eventually.True(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) > waitingBefore);
+
+            // A collection can shrink the budget just after a body has arrived. Admission then refuses that one call.
+            if (calls[^1].IsCompleted && await calls[^1] is { Status: not RpcStatusCode.ResourceExhausted } outcome)
+            {
+                refused = outcome;
+            }
         }
 
         Assert.Equal(RpcStatusCode.Unavailable, refused?.Status);
