@@ -87,6 +87,13 @@ internal sealed partial class CertificateFile
         && AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out _, out _, out var length)
         && !bytes.AsSpan(length).ContainsAnyExceptInRange((byte)0, (byte)' ');
 
+    /// <summary>A block with any other label might hold certificates or lists in a format that isn't read.</summary>
+    private static bool IsKnown(string label) =>
+        label is "CERTIFICATE" or "X509 CRL"
+        || label.Contains("KEY", StringComparison.OrdinalIgnoreCase)
+        || label.EndsWith("PARAMETERS", StringComparison.Ordinal)
+        || label.EndsWith("REQUEST", StringComparison.Ordinal);
+
     private static CryptographicException CreatePkcs7Error() =>
         new("PKCS #7 isn't supported. Convert it to PEM with `openssl pkcs7 -print_certs`.");
 
@@ -121,13 +128,15 @@ internal sealed partial class CertificateFile
             {
                 throw CreateDamageError(part);
             }
-            else if (label is "PKCS7" or "CMS")
+            else if (label == "PKCS7")
             {
                 throw CreatePkcs7Error();
             }
-            else if (label.EndsWith(wanted, StringComparison.OrdinalIgnoreCase))
+            else if (!IsKnown(label))
             {
-                throw new CryptographicException($"\"BEGIN {label}\" isn't supported. Convert it with `openssl x509`.");
+                throw new CryptographicException(
+                    $"\"BEGIN {label}\" in line {GetLine(part)} isn't supported. Remove the block, or convert it to "
+                    + $"\"BEGIN {wanted}\".");
             }
         }
     }
