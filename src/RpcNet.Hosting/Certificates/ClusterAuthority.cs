@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Certificates;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting;
 
@@ -157,7 +158,14 @@ public sealed class ClusterAuthority : IDisposable
     public int Revoke(string name)
     {
         ThrowIfInvalid(name, nameof(name));
-        var list = CertificateRevocationListBuilder.LoadPem(File.ReadAllText(Path.Combine(_directory, CertificateFolder.RevocationList)), out var number);
+        var path = Path.Combine(_directory, CertificateFolder.RevocationList);
+        var lists = new CertificateFile(File.ReadAllBytes(path)).RevocationLists.ToList();
+        if (lists.Count != 1)
+        {
+            throw new IOException($"{path} has {lists.Count} lists. It must have only the list of this authority.");
+        }
+
+        var list = CertificateRevocationListBuilder.Load(lists[0], out var number);
         var files = Records.FindRevocable(name);
         foreach (var file in files)
         {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using RpcNet.Hosting.Tests.Support;
 using RpcNet.Input;
 using RpcNet.Testing;
 
@@ -111,16 +112,32 @@ public sealed class JoinedFileTests
         Assert.Single(Read(label, [.. CreateDer(label), .. "\r\n\u001A"u8]));
 
     [Theory]
-    [InlineData(Certificate, "TRUSTED CERTIFICATE", "openssl x509")]
-    [InlineData(Certificate, "X509 CERTIFICATE", "openssl x509")]
+    [InlineData(Certificate, "TRUSTED CERTIFICATE", "convert it to \"BEGIN CERTIFICATE\"")]
+    [InlineData(Certificate, "X509 CERTIFICATE", "convert it to \"BEGIN CERTIFICATE\"")]
     [InlineData(Certificate, "PKCS7", "openssl pkcs7")]
+    [InlineData(Certificate, "CERTIFICATE CHAIN", "\"BEGIN CERTIFICATE CHAIN\" in line")]
     [InlineData(List, "PKCS7", "openssl pkcs7")]
+    [InlineData(List, "CRL", "\"BEGIN CRL\" in line")]
     public void Block_InAnotherFormat_IsRefused(string label, string other, string remedy)
     {
         var der = CreateDer(label);
         var file = Encoding.ASCII.GetBytes($"{PemEncoding.WriteString(label, der)}\n{PemEncoding.WriteString(other, der)}");
 
         Assert.Contains(remedy, Assert.Throws<CryptographicException>(() => Read(label, file)).Message);
+    }
+
+    [Fact]
+    public void Revoke_WithASecondListInTheFile_LeavesTheFile()
+    {
+        using var folder = new TempFolder();
+        using var authority = ClusterAuthority.Create(folder.File("ca"), "orders");
+        using var client = authority.IssueClient(folder.File("web"), "web");
+        var path = folder.File("ca/ca.crl");
+        File.AppendAllText(path, "\n" + PemEncoding.WriteString(List, CreateDer(List)));
+        var before = File.ReadAllText(path);
+
+        Assert.Contains("has 2 lists", Assert.Throws<IOException>(() => authority.Revoke("web")).Message);
+        Assert.Equal(before, File.ReadAllText(path));
     }
 
     [Fact]
