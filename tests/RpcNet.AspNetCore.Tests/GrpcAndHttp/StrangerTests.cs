@@ -78,11 +78,12 @@ public sealed class StrangerTests
             var waitingBefore = Volatile.Read(ref waiting);
             calls.Add(deployment.CallAsync(door, call));
             await Eventually.True(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) > waitingBefore);
-
-            // A collection can shrink the budget just after a body has arrived. Admission then refuses that one call.
-            if (calls[^1].IsCompleted && await calls[^1] is { Status: not RpcStatusCode.ResourceExhausted } outcome)
+            refused = calls[^1].IsCompleted ? await calls[^1] : null;
+            if (refused?.Status == RpcStatusCode.ResourceExhausted)
             {
-                refused = outcome;
+                // A collection can shrink the budget just after a body has arrived. Admission then refuses the call.
+                await Eventually.True(() => deployment.Front.Log.Entries.Any(static e => e.Id.Id == 1137));
+                refused = null;
             }
         }
 
