@@ -21,12 +21,12 @@ public sealed class ServiceTests
     [Fact]
     public async Task Callers_KeepTheirOwnDeadlines()
     {
-        using var gate = new SemaphoreSlim(0);
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var host = await RpcTestHost.StartAsync(builder =>
         {
             builder.Services.AddRpcBatcher<string, int>(async (_, texts, cancellationToken) =>
             {
-                await gate.WaitAsync(cancellationToken);
+                await gate.Task.WaitAsync(cancellationToken);
                 return [.. texts.Select(static t => t.Length)];
             });
             builder.Services.AddRpcNet().AddService<ILengths, Lengths>();
@@ -35,7 +35,7 @@ public sealed class ServiceTests
 
         var patient = client.MeasureAsync("four").AsTask();
         var late = await Assert.ThrowsAsync<RpcFaultException>(() => client.WithTimeout(TimeSpan.FromMilliseconds(200)).MeasureAsync("sixsix").AsTask());
-        gate.Release();
+        gate.SetResult();
 
         Assert.Equal(RpcStatusCode.DeadlineExceeded, late.Status);
         Assert.Equal(4, await patient);
