@@ -1,11 +1,9 @@
 using Microsoft.Extensions.AI;
-using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
+using RpcNet.AI;
 using RpcNet.AI.Chat;
 using RpcNet.AI.Embeddings;
 using RpcNet.AI.Models;
 using RpcNet.Balancing;
-using RpcNet.Client;
 using RpcNet.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -15,8 +13,8 @@ public static class RpcNetAIServiceCollectionExtensions
 {
     /// <summary>Adds an <see cref="IChatClient"/> whose model runs on other processes. If a worker is lost, another one finishes its answers, or the calls fail.</summary>
     /// <remarks>
-    /// The client is a singleton, injected by its name: <c>[FromKeyedServices("small")]</c>. The first one is also injected without a name. Functions run in this
-    /// process, with UseFunctionInvocation of Microsoft.Extensions.AI.
+    /// The client has the lifetime of one from AddRpcClient, and is injected by its name: <c>[FromKeyedServices("small")]</c>. The first
+    /// one is also injected without a name. Functions run in this process, with UseFunctionInvocation of Microsoft.Extensions.AI.
     /// <para>
     /// A conversation is identified by <c>ChatOptions.ConversationId</c>, or by the messages up to the first user message. In additional
     /// properties and function arguments, strings, numbers, times, string lists and <c>AIContent</c> keep their types. Most other values
@@ -40,14 +38,15 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IChatClient);
         var builder = services.AddRpcClient<IChatService>(target, key).Configure(static options =>
             options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() });
-        services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(ChannelOf<IChatService>(p, key), ModelOf(p, key)));
-        services.TryAddSingleton(p => p.GetRequiredKeyedService<IChatClient>(key));
+        new ModelClient<IChatService, IChatClient>(key, static (channel, options, model) => new RpcChatClient(channel, options, model))
+            .AddTo(services);
         return builder;
     }
 
     /// <summary>Adds an <see cref="IEmbeddingGenerator{TInput, TEmbedding}"/> whose model runs on other processes. Long lists of texts are spread over them.</summary>
     /// <remarks>
-    /// The generator is a singleton, injected by its name: <c>[FromKeyedServices("minilm")]</c>. The first one is also injected without a name.
+    /// The generator has the lifetime of a client from AddRpcClient, and is injected by its name: <c>[FromKeyedServices("minilm")]</c>.
+    /// The first one is also injected without a name.
     /// </remarks>
     /// <param name="services">The host's services.</param>
     /// <param name="target">
@@ -61,15 +60,8 @@ public static class RpcNetAIServiceCollectionExtensions
     {
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IEmbeddingGenerator);
         var builder = services.AddRpcClient<IEmbeddingService>(target, key);
-        services.TryAddKeyedSingleton<IEmbeddingGenerator<string, Embedding<float>>>(
-            key, (p, _) => new RpcEmbeddingGenerator(ChannelOf<IEmbeddingService>(p, key), ModelOf(p, key)));
-        services.TryAddSingleton(p => p.GetRequiredKeyedService<IEmbeddingGenerator<string, Embedding<float>>>(key));
+        new ModelClient<IEmbeddingService, IEmbeddingGenerator<string, Embedding<float>>>(
+            key, static (channel, options, model) => new RpcEmbeddingGenerator(channel, options, model)).AddTo(services);
         return builder;
     }
-
-    private static RpcChannel ChannelOf<TService>(IServiceProvider services, string client) =>
-        services.GetRequiredService<ChannelLookup>()(client, typeof(TService));
-
-    private static string? ModelOf(IServiceProvider services, string client) =>
-        ModelRegistration.ModelOf(services.GetRequiredService<IOptionsMonitor<RpcClientOptions>>().Get(client).Target);
 }

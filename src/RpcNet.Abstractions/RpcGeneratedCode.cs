@@ -14,9 +14,8 @@ public static class RpcGeneratedCode
         argument ?? throw new ArgumentNullException(
             parameter, $"{method} doesn't accept null for this parameter. Pass a value, or declare the parameter with '?' in the contract.");
 
-    /// <summary>Returns a client's new options. They keep its user, because without one its calls could have more rights.</summary>
-    public static RpcCallOptions? ReplaceOptions(RpcCallOptions? current, RpcCallOptions? options) =>
-        current?.NamedUser is { } user && options?.NamedUser is null ? (options ?? new RpcCallOptions()).WithUser(user) : options;
+    /// <summary>Returns the options that replace a client's current ones: the sum of both.</summary>
+    public static RpcCallOptions? ReplaceOptions(RpcCallOptions? current, RpcCallOptions? options) => RpcCallOptions.Add(current, options);
 
     /// <summary>Converts the call of a method without a result.</summary>
     public static ValueTask WithoutResult(ValueTask<RpcEmpty> call)

@@ -85,10 +85,18 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    internal void Remove(string key)
+    /// <summary>Returns the entries of both collections. A key that both have gets the values of the second.</summary>
+    internal static RpcMetadata Join(RpcMetadata first, RpcMetadata second)
     {
-        _entries.RemoveAll(entry => entry.Key == key);
-        _snapshot = null;
+        if (first == Empty || second == Empty)
+        {
+            return first == Empty ? second : first;
+        }
+
+        var both = new RpcMetadata();
+        both._entries.AddRange(first._entries.Where(entry => !second.TryGet(entry.Key, out _)));
+        both._entries.AddRange(second._entries);
+        return both;
     }
 
     /// <summary>Returns the entries as they are now. The result must not be changed.</summary>
@@ -99,7 +107,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             return Empty;
         }
 
-        // Removing an entry drops the snapshot, so the count shows a change.
+        // Entries are only ever added, so the count shows a change.
         if (_snapshot is { } last && last.Count == Count)
         {
             return last;

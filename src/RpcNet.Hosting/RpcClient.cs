@@ -53,12 +53,7 @@ public static class RpcClient
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddRpcClients();
-        IServiceProvider services;
-        using (FlowSwitch.ToEmpty())
-        {
-            services = builder.Build().Services;
-        }
-
+        var services = EmptyFlow.Run(builder.Build).Services;
         await services.GetRequiredService<IRpcCertificates>().LoadAsync(serves: false, member: false, CancellationToken.None).ConfigureAwait(false);
         return services.GetRequiredService<IRpcChannelFactory>();
     }

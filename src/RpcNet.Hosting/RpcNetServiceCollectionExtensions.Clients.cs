@@ -27,11 +27,13 @@ public static partial class RpcNetServiceCollectionExtensions
     /// </param>
     /// <returns>A builder for options and filters.</returns>
     /// <exception cref="ArgumentException">The target is malformed.</exception>
+    /// <exception cref="InvalidOperationException">The client of another type has the same name, such as another "IOrders".</exception>
     public static IRpcClientBuilder AddRpcClient<TService>(this IServiceCollection services, string? target = null, string? name = null)
         where TService : class
     {
         var builder = RegisterClient(services, typeof(TService), target, name);
-        var factory = new ClientFactory(typeof(TService), builder.Name, name, static i => RpcContracts.Get<TService>().CreateClient(i));
+        var factory = new ClientFactory(
+            typeof(TService), builder.Name, name, static (invoker, options) => RpcContracts.Get<TService>().CreateClient(invoker, options));
         services.TryAddSingleton<ChannelLookup>(static p => p.GetRequiredService<ClientChannels>().GetChannel);
         services.TryAdd(factory.Describe(services));
         return builder;
@@ -68,7 +70,15 @@ public static partial class RpcNetServiceCollectionExtensions
         }
 
         var key = name ?? type.Name;
-        AddCore(services).Clients.Add(new ClientRegistration(key, type));
+        var clients = AddCore(services).Clients;
+        var added = new ClientRegistration(key, type) { IsNamed = name is not null, Target = target };
+        clients.ForEach(added.ThrowIfClashes);
+        clients.Add(added);
+        if (ClientFactory.AllForward(services))
+        {
+            HubScopes.Add(services);
+        }
+
         if (target is not null)
         {
             services.Configure<RpcClientOptions>(key, options => options.Target = target);

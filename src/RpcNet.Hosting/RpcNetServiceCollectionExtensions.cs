@@ -158,7 +158,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton<FollowedHealth>();
         services.AddSingleton<AgentTargets>();
         services.AddSingleton<AmbientWork>();
-        services.AddSingleton<BlazorPages>();
+        services.AddSingleton<SharedServices>();
         services.AddSingleton<RequestScopes>();
         services.AddScoped<ScopeOwner>();
         services.AddSingleton(static p => ActivatorUtilities.CreateInstance<ClientChannels>(p, p.GetClock()));

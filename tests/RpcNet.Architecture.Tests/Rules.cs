@@ -79,7 +79,7 @@ internal static class Rules
         }
     }
 
-    private static bool IsMadeToBeOverridden(Type type) =>
+    private static bool IsMadeToBeOverridden(Type type) => type.BaseType == typeof(DispatchProxy) ||
         type.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
             .Any(static m => m is { IsVirtual: true, IsFinal: false } && m.GetBaseDefinition() == m && !IsRecordMember(m));
 

@@ -51,12 +51,12 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         await using var ann = await SignInAsync("ann");
 
         await ann.Page.EvaluateAsync(RaiseInRequest);
-        await ExpectAsync(bob, round: 1, "bob", withoutScope: "nobody");
+        await ExpectAsync(bob, round: 1, "bob");
         await ann.Page.EvaluateAsync(RaiseInCall);
-        await ExpectAsync(bob, round: 2, "bob", withoutScope: "nobody");
+        await ExpectAsync(bob, round: 2, "bob");
         await ann.Page.ClickAsync("#raise");
-        await ExpectAsync(bob, round: 3, "bob", withoutScope: "nobody");
-        await ExpectAsync(ann, round: 3, "ann", withoutScope: "ann");
+        await ExpectAsync(bob, round: 3, "bob");
+        await ExpectAsync(ann, round: 3, "ann");
         bob.AssertNoErrors();
     }
 
@@ -68,7 +68,7 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         Microsoft.Playwright.IWebSocketRoute? socket = null;
         await bob.Page.RouteWebSocketAsync(static _ => true, route => (socket = route).ConnectToServer());
         await bob.Page.GotoAsync($"{_address}/sign-in?name=bob");
-        await ExpectAsync(bob, round: 0, "bob", withoutScope: "bob");
+        await ExpectAsync(bob, round: 0, "bob");
 
         var lost = socket!;
         await lost.CloseAsync(new() { Code = 4000 });
@@ -76,9 +76,9 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         await Expect(bob.Page.Locator("#components-reconnect-modal dialog[open]")).ToHaveCountAsync(0);
 
         await bob.Page.ClickAsync("#raise");
-        await ExpectAsync(bob, round: 1, "bob", withoutScope: "bob");
+        await ExpectAsync(bob, round: 1, "bob");
         await ann.Page.ClickAsync("#raise");
-        await ExpectAsync(bob, round: 2, "bob", withoutScope: "nobody");
+        await ExpectAsync(bob, round: 2, "bob");
     }
 
     [Fact(Timeout = 120_000)]
@@ -95,7 +95,7 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         {
             await ann.Page.EvaluateAsync(raise);
 
-            // A hub's scope has no known owner, so its calls have the deadline of the current flow.
+            // The hub's scope has ended. Its calls have the deadline of the current flow.
             var deadline = raise == RaiseInCall ? " in a hurry" : "";
             await Expect(bob.Page.Locator("output")).ToHaveTextAsync($"{index + 1}: nobody{deadline}, bob{deadline}");
         }
@@ -103,18 +103,18 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _site.DisposeAsync();
 
-    /// <param name="withoutScope">The user of the clients that don't have the circuit's scope.</param>
-    private static async Task ExpectAsync(Tab tab, int round, string user, string withoutScope)
+    /// <summary>The clients that don't have the circuit's scope call as nobody.</summary>
+    private static async Task ExpectAsync(Tab tab, int round, string user)
     {
         await Expect(tab.Page.Locator("#accounts"))
-            .ToHaveTextAsync($"{round}: scoped {user}, singleton {withoutScope}, named {user}, plain member");
-        await Expect(tab.Page.Locator("#detail")).ToHaveTextAsync($"{round}: scoped {user}, owned {withoutScope}");
+            .ToHaveTextAsync($"{round}: scoped {user}, singleton nobody, named {user}, plain member");
+        await Expect(tab.Page.Locator("#detail")).ToHaveTextAsync($"{round}: scoped {user}, owned nobody");
     }
 
     private async Task<Tab> SignInAsync(string user)
     {
         var tab = await browser.OpenAsync($"{_address}/sign-in?name={user}");
-        await ExpectAsync(tab, round: 0, user, withoutScope: user);
+        await ExpectAsync(tab, round: 0, user);
         return tab;
     }
 }

@@ -11,8 +11,8 @@ namespace RpcNet.AI.Chat;
 /// <summary>Reads one answer at the caller, from as many workers as it takes.</summary>
 /// <param name="workers">The workers.</param>
 /// <param name="call">The request.</param>
-/// <param name="conversation">The key by which the worker is chosen.</param>
-internal sealed class AnswerReader(RpcChannel workers, ChatCall call, string conversation) : IRetryAdvisor
+/// <param name="options">They have the key by which the worker is chosen.</param>
+internal sealed class AnswerReader(RpcChannel workers, ChatCall call, RpcCallOptions options) : IRetryAdvisor
 {
     /// <summary>Each attempt reads it, but only the last one gets receipts: no attempt follows the first receipt.</summary>
     private readonly Channel<bool> _receipts = Channel.CreateUnbounded<bool>();
@@ -38,7 +38,7 @@ internal sealed class AnswerReader(RpcChannel workers, ChatCall call, string con
     public async IAsyncEnumerable<ChatResponseUpdate> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var reader = new ChatChunkReader();
-        var chunks = workers.CreateAdvisedClient<IChatService>(this, new RpcCallOptions { AffinityKey = conversation })
+        var chunks = workers.CreateAdvisedClient<IChatService>(this, options)
             .GenerateAsync(call, _receipts.Reader.ReadAllAsync(CancellationToken.None), received: 0, cancellationToken)
             .GetAsyncEnumerator(CancellationToken.None);
         await using var disposal = chunks.ConfigureAwait(false);

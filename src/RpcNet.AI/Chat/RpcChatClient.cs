@@ -5,7 +5,7 @@ using RpcNet.Client;
 namespace RpcNet.AI.Chat;
 
 /// <summary>An IChatClient whose model runs on workers.</summary>
-internal sealed class RpcChatClient(RpcChannel workers, string? model) : IChatClient
+internal sealed class RpcChatClient(RpcChannel workers, RpcCallOptions? callOptions, string? model) : IChatClient
 {
     private readonly ChatClientMetadata _metadata = new("rpcnet", defaultModelId: model);
 
@@ -40,6 +40,7 @@ internal sealed class RpcChatClient(RpcChannel workers, string? model) : IChatCl
     {
         ArgumentNullException.ThrowIfNull(messages);
         IList<ChatMessage> all = [.. messages];
-        return new AnswerReader(workers, ChatCall.Create(model, all, options, isWhole), ConversationKey.Of(all, options));
+        var ofConversation = (callOptions ?? new RpcCallOptions()) with { AffinityKey = ConversationKey.Of(all, options) };
+        return new AnswerReader(workers, ChatCall.Create(model, all, options, isWhole), ofConversation);
     }
 }

@@ -7,14 +7,15 @@ using RpcNet.Client;
 namespace RpcNet.AI.Embeddings;
 
 /// <summary>An IEmbeddingGenerator whose model runs on workers. It spreads long lists of texts over them.</summary>
-internal sealed class RpcEmbeddingGenerator(RpcChannel workers, string? model) : IEmbeddingGenerator<string, Embedding<float>>
+internal sealed class RpcEmbeddingGenerator(RpcChannel workers, RpcCallOptions? callOptions, string? model)
+    : IEmbeddingGenerator<string, Embedding<float>>
 {
     /// <summary>Few enough that several workers get a part, and enough that a model fills its batches.</summary>
     private const int TextsPerCall = 64;
 
     private const int MaxParallelCalls = 16;
 
-    private readonly IEmbeddingService _workers = workers.CreateAdvisedClient<IEmbeddingService>(ModelRetries.Instance);
+    private readonly IEmbeddingService _workers = workers.CreateAdvisedClient<IEmbeddingService>(ModelRetries.Instance, callOptions);
     private readonly EmbeddingGeneratorMetadata _metadata = new("rpcnet", defaultModelId: model);
 
     public async Task<GeneratedEmbeddings<Embedding<float>>> GenerateAsync(

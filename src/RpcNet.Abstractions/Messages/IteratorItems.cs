@@ -9,7 +9,10 @@ internal sealed class IteratorItems
     [ThreadStatic]
     private static IteratorItems? _current;
 
-    private readonly ConditionalWeakTable<object, Lazy<IEnumerable>> _items = [];
+    [ThreadStatic]
+    private static HashSet<IEnumerable>? _written;
+
+    private ConditionalWeakTable<object, Lazy<Array>>? _items;
 
     /// <summary>Returns what a codec enumerates for a sequence.</summary>
     public static IEnumerable<T> Of<T>(IEnumerable<T> sequence)
@@ -20,19 +23,32 @@ internal sealed class IteratorItems
         }
 
         // If the iterator fails, Lazy throws its exception again. Another enumeration would give only the remaining items.
-        return current._items.GetValue(sequence, static key => new(() => ((IEnumerable<T>)key).ToArray())).Value.Cast<T>();
+        current._items ??= [];
+        var items = current._items.GetValue(sequence, static key => new(() => ((IEnumerable<T>)key).ToArray())).Value;
+        if (items.Length > 0)
+        {
+            _written?.Add(sequence);
+        }
+
+        return items.Cast<T>();
     }
 
     /// <summary>Applies to the messages that this thread writes, until the result is disposed.</summary>
-    public Usage Use()
+    /// <param name="written">Gets the iterators of those messages that have items.</param>
+    public Usage Use(HashSet<IEnumerable>? written = null)
     {
-        var usage = new Usage(_current);
+        var usage = new Usage(_current, _written);
         _current = this;
+        _written = written ?? _written;
         return usage;
     }
 
-    public readonly struct Usage(IteratorItems? outer) : IDisposable
+    public readonly struct Usage(IteratorItems? outer, HashSet<IEnumerable>? outerWritten) : IDisposable
     {
-        public void Dispose() => _current = outer;
+        public void Dispose()
+        {
+            _current = outer;
+            _written = outerWritten;
+        }
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Client;
 using RpcNet.Framing;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
@@ -27,7 +28,7 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
 
-    private RpcInvoker Channel => field ??= services.GetRequiredService<ClientChannels>().GetChannel(client!, contract);
+    private RpcChannel Channel => field ??= services.GetRequiredService<ClientChannels>().GetChannel(client!, contract);
 
     /// <exception cref="InvalidOperationException">The application neither serves the contract nor has a client for it.</exception>
     public static ServiceBackend Find(IRpcContract contract, string? client, IServiceProvider services)
@@ -117,7 +118,7 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
             Metadata = metadata,
             OnResponseMetadata = addHeaders,
             OnTrailers = addHeaders,
-            Scope = CallerScope.Of(exchange.Http.RequestServices),
+            Scope = ClientChannels.FindScopeOfRequest(Channel, exchange.Http.RequestServices),
         };
         await model.ForwardAsync(Channel, exchange, options).ConfigureAwait(false);
     }

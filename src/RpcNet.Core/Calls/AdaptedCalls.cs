@@ -22,8 +22,11 @@ internal static class AdaptedCalls
     public static RpcCallOptions Own(RpcMetadata metadata, TimeSpan? timeout, bool waitForReady, ICallerScope? scope) =>
         new() { Metadata = metadata, Timeout = timeout, WaitForReady = waitForReady, Scope = scope };
 
+    /// <summary>The options of a client that was injected in a scope.</summary>
+    public static RpcCallOptions InScope(ICallerScope scope) => new() { Scope = scope };
+
     /// <summary>The options of a call for a caller outside, who doesn't get this process's rights.</summary>
-    public static RpcCallOptions Forwarded(RpcMetadata metadata, TimeSpan? timeout, ICallerScope scope) =>
+    public static RpcCallOptions Forwarded(RpcMetadata metadata, TimeSpan? timeout, ICallerScope? scope) =>
         new() { IsForwarded = true, Metadata = metadata, Timeout = timeout, Scope = scope };
 
     /// <inheritdoc cref="RpcCallOptions.User"/>

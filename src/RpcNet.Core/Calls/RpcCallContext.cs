@@ -21,6 +21,7 @@ public abstract class RpcCallContext
     private RpcMetadata? _responseMetadata;
     private RpcMetadata? _trailers;
     private Dictionary<object, object?>? _items;
+    private Stack<Action<Exception?>>? _completion;
 
     /// <summary>The side of the call.</summary>
     public abstract RpcCallSide Side { get; }
@@ -37,7 +38,7 @@ public abstract class RpcCallContext
     /// <summary>The time until the deadline, never negative; null without a deadline.</summary>
     public abstract TimeSpan? RemainingTime { get; }
 
-    /// <summary>The peer's address. On a client, null until the call has a connection.</summary>
+    /// <summary>The peer's address. On a client, null until the next delegate has reached a server.</summary>
     public abstract IPEndPoint? RemoteEndPoint { get; }
 
     /// <summary>The peer's validated certificate; null if it presented none.</summary>
@@ -57,8 +58,8 @@ public abstract class RpcCallContext
     public abstract ClaimsPrincipal User { get; set; }
 
     /// <summary>
-    /// The services. On a server, they have the scope of the call. On a client, they have the scope that the client was injected in while
-    /// that lasts. Otherwise they're those of the channel's options, or null.
+    /// The services. On a server, they have the scope of the call. On a client, they have the scope that the client was injected in, and
+    /// only singletons after its end. Without a scope, they're those of the channel's options, or null.
     /// </summary>
     public abstract IServiceProvider? Services { get; }
 
@@ -67,12 +68,8 @@ public abstract class RpcCallContext
     /// calls the next delegate.
     /// </summary>
     /// <remarks>
-    /// On a client, it's a copy of the arguments as they were when the call started. All attempts have the same copy.
-    /// The copy can lack members that don't travel. Its dictionaries lack the caller's comparer, and its nested local times are in UTC.
-    /// The caller's object gets all of a filter's changes or none. It gets none if the caller has changed it since the call started, or
-    /// if the filter adds or removes items in a collection other than a list or dictionary, changes an array of numbers in place,
-    /// changes or stores an iterator, moves an object to another member or collection, or replaces an object that has values which the
-    /// copy lacks.
+    /// On a client, it's the caller's own object. Once a filter has asked for it, the arguments are serialized when the last filter
+    /// calls the next delegate.
     /// </remarks>
     /// <exception cref="InvalidCastException">The new value has another type.</exception>
     public abstract object? Request { get; set; }
@@ -119,57 +116,56 @@ public abstract class RpcCallContext
 
     internal RpcMetadata? RequestMetadataOrNull => _requestMetadata;
 
-    internal RpcMetadata? ResponseMetadataOrNull => _responseMetadata;
+    internal RpcMetadata? ResponseMetadataOrNull { get => _responseMetadata; private protected set => _responseMetadata = value; }
 
-    internal RpcMetadata? TrailersOrNull => _trailers;
+    internal RpcMetadata? TrailersOrNull { get => _trailers; private protected set => _trailers = value; }
 
     /// <summary>Names the limits of which this call or one of its callers holds a slot; null for none.</summary>
     internal virtual long[]? HeldLimits => null;
 
-    /// <summary>The scope that a client was injected in; null without one, and after its end.</summary>
-    internal virtual IServiceProvider? OpenScope => null;
+    /// <summary>The scope that a client was injected in; null without one.</summary>
+    internal virtual ICallerScope? Scope => null;
 
-    /// <summary>Notes that the client's filter at this position starts.</summary>
-    internal virtual void BeginTurn(int position)
+    private protected Stack<Action<Exception?>> Completion => _completion ??= [];
+
+    /// <summary>Adds code that runs when the call has ended, also if its response is a stream. The last one added runs first.</summary>
+    /// <param name="callback">
+    /// Gets the exception that has ended the call; null after success, and if a client stops reading a stream early.
+    /// </param>
+    public void OnCompleted(Action<Exception?> callback)
     {
+        ArgumentNullException.ThrowIfNull(callback);
+        Completion.Push(callback);
     }
 
-    /// <summary>Notes that the client's filter at this position calls next.</summary>
-    internal virtual void EndTurn(int position)
-    {
-    }
+    /// <summary>Returns a context that a client's filter passes to the next delegate, to give the rest of the call another token.</summary>
+    /// <remarks>The new context has a copy of <see cref="RequestMetadata"/>. Its response also becomes that of this context.</remarks>
+    /// <param name="cancellationToken">It replaces <see cref="CancellationToken"/>, so it should be linked to that token.</param>
+    /// <exception cref="InvalidOperationException">The filter runs on a server.</exception>
+    public virtual RpcCallContext WithCancellation(CancellationToken cancellationToken) =>
+        throw new InvalidOperationException("Only a client's filter can give a call another cancellation token.");
 
-    /// <summary>Notes that a client's filter is about to use a service that depends on the caller.</summary>
-    /// <exception cref="ObjectDisposedException">The call has outlived its scope before its filters could name its user.</exception>
-    internal virtual void OnCallerNeeded(Type service, CallerSource source)
+    /// <summary>Runs the callbacks of <see cref="OnCompleted"/>, each only once.</summary>
+    internal void Complete(Exception? error)
     {
-    }
-
-    /// <summary>Gives a client's call the metadata "authorization", unless that comes from elsewhere.</summary>
-    internal virtual ValueTask AuthorizeAsync(TokenSource source) => default;
-
-    private protected void ResetAnswer()
-    {
-        _responseMetadata = null;
-        _trailers = null;
+        while (_completion?.TryPop(out var callback) == true)
+        {
+            callback(error);
+        }
     }
 
     /// <summary>Called when the code that handles this call makes a call of its own. Returns the time that this call has left.</summary>
     internal virtual TimeSpan? StartNestedCall() => RemainingTime;
 }
 
-/// <summary>Returns the value of the metadata "authorization".</summary>
-/// <param name="services">The caller's scope, or else the host's services.</param>
-/// <param name="outdated">The call's origin if its user may be gone or another one. A token that depends on it must then fail.</param>
-internal delegate ValueTask<string> TokenSource(IServiceProvider? services, CallOrigin? outdated, CancellationToken cancellationToken);
-
 /// <summary>Runs the next filter, or the call itself after the last one.</summary>
 public delegate ValueTask RpcFilterDelegate(RpcCallContext context);
 
 /// <summary>Code that runs around every call, on a client or a server.</summary>
 /// <remarks>
-/// Awaiting <c>next</c> runs the call. On a server, it completes when the whole response stream was sent; on a client, when the stream can
-/// be read. A filter can also set <see cref="RpcCallContext.Response"/> instead of calling <c>next</c>, throw an
+/// Awaiting <c>next</c> runs the call, with all of a client's retries. On a server, it completes when the whole response stream was
+/// sent; on a client, when the stream can be read. <see cref="RpcCallContext.OnCompleted"/> reports the end on both sides.
+/// A filter can also set <see cref="RpcCallContext.Response"/> instead of calling <c>next</c>, throw an
 /// <see cref="RpcFaultException"/>, or, for unary calls on a client, call <c>next</c> again.
 /// </remarks>
 public interface IRpcFilter

@@ -72,14 +72,15 @@ public sealed partial class RpcChannel
         var calls = new CallToAll<TResult>(_context, endpoints, CallOneAsync);
         return await calls.RunAsync(maxParallelCalls, cancellationToken).ConfigureAwait(false);
 
-        ValueTask<TResult> CallOneAsync(RpcInvoker server, CancellationToken token) => call(contract.CreateClient(server, options), token);
+        ValueTask<TResult> CallOneAsync(ChannelInvoker server, CancellationToken token) =>
+            call(contract.CreateClient(_filters.Wrap(server), options), token);
     }
 
     /// <summary>Returns an invoker that calls one of the target's servers (<see cref="Endpoints"/>). It doesn't retry.</summary>
     public RpcInvoker ForEndpoint(RpcEndpoint endpoint)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        return new ChannelInvoker(_context) { OnlyServer = endpoint };
+        return _filters.Wrap(new ChannelInvoker(_context) { OnlyServer = endpoint });
     }
 
     private RpcUnaryMethod<TRequest, TResponse> Named<TRequest, TResponse>(

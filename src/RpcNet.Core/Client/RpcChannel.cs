@@ -5,6 +5,7 @@ using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -25,7 +26,8 @@ namespace RpcNet.Client;
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 {
     private readonly ChannelContext _context;
-    private readonly ChannelInvoker _invoker;
+    private readonly ClientFilters _filters;
+    private readonly RpcInvoker _invoker;
     private readonly EndpointSelector _selector;
     private readonly SubchannelPool _subchannels;
     private readonly Lock _gate = new();
@@ -57,7 +59,8 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         _subchannels = Target.Subchannels ?? CreateSubchannels(transport, options, logger, time, random);
         _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateSelector(transport, options, logger, time, random);
         _context = new ChannelContext(_selector, _subchannels, options, logger);
-        _invoker = new ChannelInvoker(_context);
+        _filters = new ClientFilters(options);
+        _invoker = _filters.Wrap(new ChannelInvoker(_context));
         if (Target.Subchannels is null)
         {
             _subchannels.Follow(_selector.Pool);
@@ -115,6 +118,8 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>Whether the channel is open and has begun to look for its servers.</summary>
     internal bool FollowsServers => !_context.IsClosed && _selector.Pool.IsStarted;
 
+    internal IReadOnlyList<IRpcFilter> Filters => _filters.All;
+
     private IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
 
     /// <summary>Creates a client of a contract.</summary>
@@ -134,7 +139,9 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <inheritdoc/>
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        UnaryCall<TRequest, TResponse>.InvokeAsync(_invoker, method, request, options, cancellationToken);
+        _invoker is ChannelInvoker direct // Saves the lookup of a generic virtual method.
+            ? direct.InvokeUnaryAsync(method, request, options, cancellationToken)
+            : _invoker.InvokeUnaryAsync(method, request, options, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
@@ -196,7 +203,14 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>Creates a client whose calls an advisor retries.</summary>
     internal TService CreateAdvisedClient<TService>(IRetryAdvisor advisor, RpcCallOptions? options = null)
         where TService : class =>
-        RpcContracts.Get<TService>().CreateClient(new ChannelInvoker(_context) { Advisor = advisor }, options);
+        RpcContracts.Get<TService>().CreateClient(_filters.Wrap(new ChannelInvoker(_context) { Advisor = advisor }), options);
+
+    /// <summary>Lets a test's channel call a test host as any user. Precedes the first call.</summary>
+    internal RpcChannel AllowTestUsers()
+    {
+        _context.ForwardContext = static (_, options) => options?.NamedUser is { } user ? options.WithUser(TestUser.Write(user)) : options;
+        return this;
+    }
 
     /// <inheritdoc cref="EndpointPool.Refresh"/>
     internal void RefreshServers() => _selector.Pool.Refresh();

@@ -99,7 +99,7 @@ public sealed class RpcChannelOptions
     /// <summary>The serializer of this channel's calls. Default: MessagePack.</summary>
     public IRpcSerializer Serializer { get; init; } = Serialization.MessagePackRpcSerializer.Default;
 
-    /// <summary>Filters that run around each attempt of a call, outermost first.</summary>
+    /// <summary>Filters that run once around each call, outermost first. Retries happen inside them.</summary>
     public IReadOnlyList<IRpcFilter> Filters { get; init; } = [];
 
     /// <summary>
@@ -150,8 +150,8 @@ public sealed class RpcChannelOptions
     /// <summary>Adds what a call takes from its caller's context. Runs once for each call.</summary>
     internal Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; init; }
 
-    /// <summary>Null without a host, where calls have no scope or request.</summary>
-    internal ICallerSources? CallerSources { get; init; }
+    /// <summary>Gives a call that starts the source of its bearer token; null for calls without one.</summary>
+    internal Func<ICallerScope?, ICallToken>? BeginToken { get; init; }
 
     /// <summary>Runs before each try to connect, so that the certificates are there.</summary>
     internal Func<CancellationToken, Task>? PrepareTls { get; init; }

@@ -27,14 +27,14 @@ internal sealed class CallWait
     private long? _pausedAt;
     private bool _isCounted;
 
-    /// <summary>Starts the wait. The call's span must be the current activity.</summary>
-    public CallWait(RpcMethod method, bool isAtClient, TimeProvider time, ILogger logger)
+    /// <summary>Starts the wait. Without a parent, the call's span must be the current activity.</summary>
+    public CallWait(RpcMethod method, bool isAtClient, TimeProvider time, ILogger logger, ActivityContext parent = default)
     {
         _method = method;
         _isAtClient = isAtClient;
         _time = time;
         _logger = logger;
-        _activity = RpcTelemetry.StartWait(method, logger);
+        _activity = RpcTelemetry.StartWait(method, logger, parent);
         _startedAt = time.GetTimestamp();
         SetCounted(true);
     }

@@ -53,6 +53,8 @@ internal static partial class RpcTelemetry
 
     public static bool IsClientEnabled => IsWaitEnabled || ClientDuration.Enabled || Waiting.Enabled;
 
+    public static bool HasTracing => Source.HasListeners();
+
     public static bool IsWaitEnabled => Source.HasListeners() || WaitDuration.Enabled;
 
     public static bool IsServerEnabled => Source.HasListeners() || ServerDuration.Enabled;
@@ -88,13 +90,18 @@ internal static partial class RpcTelemetry
     /// Starts the activity of an incoming call, as a child of the caller's span. Without a listener, only a call with a trace or baggage
     /// gets one, for the handler's logs and calls. ASP.NET Core does the same.
     /// </summary>
-    public static Activity? StartServer(RpcMethod method, IPEndPoint caller, string? traceParent, string? traceState, string? baggage, ILogger logger)
+    /// <param name="isSpan">Whether listeners may record it.</param>
+    /// <param name="startTime">The default value stands for now.</param>
+    public static Activity? StartServer(
+        RpcMethod method, IPEndPoint caller, (string? Parent, string? State, string? Baggage) trace, ILogger logger,
+        bool isSpan = true, DateTimeOffset startTime = default)
     {
+        var (traceParent, traceState, baggage) = trace;
         var hasParent = ActivityContext.TryParse(traceParent, traceState, isRemote: true, out var parent);
         Activity? activity = null;
         try
         {
-            activity = Source.HasListeners() ? Source.CreateActivity(method.FullName, ActivityKind.Server, parent, MethodTags(method)) : null;
+            activity = isSpan && HasTracing ? Source.CreateActivity(method.FullName, ActivityKind.Server, parent, MethodTags(method)) : null;
             if (activity is { IsAllDataRequested: true })
             {
                 SetPeer(activity, caller);
@@ -109,6 +116,11 @@ internal static partial class RpcTelemetry
             if (baggage is not null)
             {
                 CallBaggage.Restore(activity, baggage);
+            }
+
+            if (startTime != default)
+            {
+                activity?.SetStartTime(startTime.UtcDateTime);
             }
 
             activity?.Start();
@@ -151,13 +163,11 @@ internal static partial class RpcTelemetry
         End(activity, tags, isError ? fault : null, logger);
     }
 
-    public static void EndUnmeasured(Activity? activity, ILogger logger) => End(activity, default, null, logger);
-
     /// <summary>Starts the span of a wait. It doesn't become the current activity, so it's never the parent of an attempt.</summary>
-    public static Activity? StartWait(RpcMethod method, ILogger logger)
+    public static Activity? StartWait(RpcMethod method, ILogger logger, ActivityContext parent)
     {
         var current = Activity.Current;
-        var activity = Start("rpcnet.wait", ActivityKind.Internal, [new("rpc.method", method.FullName)], logger);
+        var activity = Start("rpcnet.wait", ActivityKind.Internal, [new("rpc.method", method.FullName)], logger, parent);
         Activity.Current = current;
         return activity;
     }
@@ -197,11 +207,11 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static Activity? Start(string name, ActivityKind kind, in TagList tags, ILogger logger)
+    private static Activity? Start(string name, ActivityKind kind, in TagList tags, ILogger logger, ActivityContext parent = default)
     {
         try
         {
-            return Source.StartActivity(name, kind, parentContext: default, tags);
+            return Source.StartActivity(name, kind, parent, tags);
         }
         catch (Exception e)
         {

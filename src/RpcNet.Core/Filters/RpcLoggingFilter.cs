@@ -5,10 +5,7 @@ using RpcNet.Diagnostics;
 namespace RpcNet.Filters;
 
 /// <summary>Logs every call with its duration and outcome, on either side: failures as warnings, results and declared errors at Debug.</summary>
-/// <remarks>
-/// A server logs a streaming call when its stream has ended. A client logs a call with a response stream when the stream is ready to be
-/// read. Arguments and results aren't logged.
-/// </remarks>
+/// <remarks>A streaming call is logged when its stream has ended. Arguments and results aren't logged.</remarks>
 /// <param name="logger">Where to log.</param>
 /// <param name="timeProvider">The clock; null takes the system's.</param>
 public sealed partial class RpcLoggingFilter(ILogger<RpcLoggingFilter> logger, TimeProvider? timeProvider = null) : IRpcFilter
@@ -21,23 +18,44 @@ public sealed partial class RpcLoggingFilter(ILogger<RpcLoggingFilter> logger, T
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(next);
-        var (side, method, started) = (context.Side, context.Method.FullName, _time.GetTimestamp());
+        var started = _time.GetTimestamp();
         try
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (Exception e) when ((DeclaredErrors.Find(context.Method, e)?.Name ?? RpcFaultException.Of(e)?.ErrorName) is { } error)
+        catch (Exception e)
         {
-            LogDeclaredError(_logger, side, method, context.RemoteEndPoint, error, _time.GetElapsedTime(started));
-            throw;
-        }
-        catch (Exception e) when (e is not RpcFaultException { SlotTicket: not SlotTickets.None })
-        {
-            LogFailed(_logger, side, method, context.RemoteEndPoint, _time.GetElapsedTime(started), StatusOf(e), e.Message);
+            Log(context, started, e);
             throw;
         }
 
-        LogDone(_logger, side, method, context.RemoteEndPoint, _time.GetElapsedTime(started));
+        if (context is { Side: RpcCallSide.Client, Method.Kind: RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional })
+        {
+            LogAtEnd(context, started);
+        }
+        else
+        {
+            Log(context, started, error: null);
+        }
+    }
+
+    private void LogAtEnd(RpcCallContext context, long started) => context.OnCompleted(error => Log(context, started, error));
+
+    private void Log(RpcCallContext context, long started, Exception? error)
+    {
+        var (side, method, elapsed) = (context.Side, context.Method.FullName, _time.GetElapsedTime(started));
+        if (error is null)
+        {
+            LogDone(_logger, side, method, context.RemoteEndPoint, elapsed);
+        }
+        else if ((DeclaredErrors.Find(context.Method, error)?.Name ?? RpcFaultException.Of(error)?.ErrorName) is { } declared)
+        {
+            LogDeclaredError(_logger, side, method, context.RemoteEndPoint, declared, elapsed);
+        }
+        else
+        {
+            LogFailed(_logger, side, method, context.RemoteEndPoint, elapsed, StatusOf(error), error.Message);
+        }
     }
 
     private static RpcStatusCode StatusOf(Exception e) => e switch

@@ -23,8 +23,6 @@ internal static class Faults
             MayHaveExecuted = (header.Flags & FrameFlags.NotExecuted) == 0,
             Origin = header.Flags.HasFlag(FrameFlags.NotExecuted | FrameFlags.SendLater) ? FaultOrigin.Backpressure : FaultOrigin.Server,
             Trailers = extension.Trailers ?? new RpcMetadata(),
-            SlotTicket = header.Flags.HasFlag(FrameFlags.NotExecuted) ? extension.Ticket : 0,
-            SlotTerms = extension.Slot,
             SerializedError = extension.Fault?.Error,
             ValidationErrors = extension.Fault?.Invalid ?? ReadOnlyDictionary<string, string[]>.Empty,
         };
@@ -48,8 +46,8 @@ internal static class Faults
                 ? null
                 : new() { Details = fault.Details, Error = fault.SerializedError, Invalid = fault.ValidationErrors },
             Metadata = answer.Metadata,
-            Ticket = fault.Origin == FaultOrigin.Application ? fault.SlotTicket : 0,
-            Slot = fault.Origin == FaultOrigin.Application ? fault.SlotTerms : null,
+            Ticket = fault.SlotTicket,
+            Slot = fault.SlotTerms,
             Trailers = Join(answer.Trailers, fault.Trailers),
         };
         if (TryWrite(extension) || (extension.Metadata is not null && TryWrite(extension with { Metadata = null })))

@@ -16,11 +16,11 @@ internal sealed record SlotTicket(long Id, long ServerId = 0, long Queue = 0, lo
     /// <summary>What travels beside the id; null for the reserved values.</summary>
     public long[]? Terms => ServerId == 0 ? null : [ServerId, Queue, Caller, Offer, User, Pass];
 
-    public static SlotTicket Read(RpcFaultException fault) => fault.SlotTerms switch
+    public static SlotTicket Read(long id, long[]? terms) => terms switch
     {
         [var server, var queue, var caller, var offer, var user, var pass, ..] =>
-            new(fault.SlotTicket, server, queue, caller, offer) { User = user, Pass = pass },
-        [var server, var queue, var caller, var offer, ..] => new(fault.SlotTicket, server, queue, caller, offer),
-        _ => new(fault.SlotTicket),
+            new(id, server, queue, caller, offer) { User = user, Pass = pass },
+        [var server, var queue, var caller, var offer, ..] => new(id, server, queue, caller, offer),
+        _ => new(id),
     };
 }

@@ -15,7 +15,7 @@ internal static class SlotTickets
     /// <summary>On a fault: the server can't issue a ticket without the call's arguments.</summary>
     public const long NeedsArguments = 2;
 
-    /// <summary>On a fault of the client's own: the arguments are too large to send without an offer.</summary>
+    /// <summary>From the client itself: the arguments are too large to send without an offer.</summary>
     public const long AskFirst = 3;
 
     /// <summary>The number of servers that a client asks for each waiting call.</summary>
@@ -30,7 +30,9 @@ internal static class SlotTickets
     /// <summary>Gives up a ticket's place or slot, and returns 0.</summary>
     public static RpcUnaryMethod<long, int> Drop { get; } = new(Service, "Drop", RpcMarshaller.Value<long>(), RpcMarshaller.Value<int>());
 
-    public static bool Owns(RpcMethod method) => method == Watch || method == Drop;
+    /// <summary>The fault of a call that has got a ticket, but can't wait with it.</summary>
+    public static RpcFaultException CreateRefusal() =>
+        new(RpcStatusCode.ResourceExhausted, "All slots are in use.") { MayHaveExecuted = false };
 
     public static RpcFaultException CreateFault(string message, SlotTicket ticket) =>
         new(RpcStatusCode.ResourceExhausted, message)

@@ -110,7 +110,7 @@ internal sealed class CodecWriter
         _code.Close();
     }
 
-    /// <summary>A client's filter writes through to the caller's message by its fields, which Native AOT would hide.</summary>
+    /// <summary>A client with filters looks for iterators in the fields of messages, which Native AOT would hide.</summary>
     private void WriteKeptFields()
     {
         var classes = MessageType.Reach(_types, static t => t.Parts)

@@ -39,13 +39,9 @@ internal sealed class GrpcClientSetup(string name)
             }
         });
         var channels = services.GetRequiredService<ClientChannels>();
-        var scoped = channels.FindScope(name, services);
-        var invoker = new RpcCallInvoker(channels.GetChannel(name, client), credentials, TimeProvider.System)
-        {
-            Scope = scoped?.Scope,
-        };
-        var intercepted = invoker.Intercept([.. Interceptors.Select(create => create(services))]);
-        return scoped?.FindFlow is { } findFlow ? intercepted.Intercept(new FlowInterceptor(findFlow)) : intercepted;
+        var channel = channels.GetChannel(name, client);
+        var invoker = new RpcCallInvoker(channel, credentials, TimeProvider.System) { Scope = channels.FindScope(channel, services) };
+        return invoker.Intercept([.. Interceptors.Select(create => create(services))]);
     }
 
     private static GrpcClientSetup? Find(IRpcClientBuilder builder)

@@ -5,7 +5,7 @@ using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
-using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Clients;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -45,7 +45,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
         }
 
         var timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System);
-        var options = AdaptedCalls.Forwarded(metadata, timeout, CallerScope.Of(http.RequestServices));
+        var options = AdaptedCalls.Forwarded(metadata, timeout, ClientChannels.FindScopeOfRequest(channel, http.RequestServices));
         var call = new GrpcCall(channel, options, authentication: null, context.CancellationToken);
         return new ForwardedCall(call, method, context, memory, this);
     }

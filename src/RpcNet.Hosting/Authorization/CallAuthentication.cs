@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using System.Text.Json;
+using RpcNet.Lifetime;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
@@ -8,7 +9,7 @@ namespace RpcNet.Hosting.Authorization;
 /// <param name="forwarders">Null unless the server accepts forwarded users.</param>
 internal sealed class CallAuthentication(
     IRpcAuthenticator[] authenticators, RpcNetAuthorizationOptions options, AuthorizationAudit audit, TimeProvider time,
-    PeerVerdicts? forwarders)
+    PeerVerdicts? forwarders, bool isTestHost)
 {
     public bool AcceptsTokens => authenticators.Length > 0;
 
@@ -119,6 +120,12 @@ internal sealed class CallAuthentication(
             return null;
         }
 
+        if (isTestHost && TestUser.IsIn(bytes))
+        {
+            var user = TestUser.Read(bytes);
+            return new CallerIdentity(user) { ForwardedClaims = [.. user.Claims.Select(static claim => claim.Type)] };
+        }
+
         var refusal = forwarders is null ? "this server accepts none" : forwarders.RefuseMember(call.Peer);
         try
         {
@@ -160,7 +167,7 @@ internal sealed class CallAuthentication(
         : context is ServerCallContext { Call: ServerCall { Peer.IsAgent: true } }
             ? "The client has an agent's certificate. To let agents call your services, set RpcNet:Authorization:AllowAgents."
         : context is ServerCallContext { Call.ForwardedUser: not null }
-            ? "The client has ForwardUser, but it wasn't handling a call or request of a user. The call doesn't get the member's rights."
+            ? "The client has ForwardUser, but its scope has no user. The call doesn't get the member's rights."
         : context.IsForwarded && (AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null)
             ? "The call comes from outside and has no token. It doesn't get the rights of the gateway or web server. "
                 + "To pass on a signed-in user, call ForwardUser() on its client."

@@ -15,7 +15,8 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         services.GetRequiredService<RpcNetSettings>().Options.Authorization,
         services.GetRequiredService<AuthorizationAudit>(),
         services.GetClock(),
-        registration.AcceptsUsers ? services.GetRequiredService<PeerVerdicts>() : null);
+        registration.AcceptsUsers ? services.GetRequiredService<PeerVerdicts>() : null,
+        isTestHost: services.GetService<Lifetime.TestHostMarker>() is not null);
 
     private readonly ClaimsTransformation _transformation = new(services);
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();

@@ -5,18 +5,9 @@ namespace RpcNet.Hosting.Clients;
 
 /// <summary>Finds the work that a flow of execution belongs to: an <see cref="IncomingCall"/> or an HttpContext. Thread-safe.</summary>
 /// <remarks>Both kinds of object are reused, so keep the flow and ask again instead of keeping the object.</remarks>
-internal sealed class AmbientWork
+internal sealed class AmbientWork(IServiceProvider services)
 {
-    private readonly WebRequests _web;
-
-    public AmbientWork(IServiceProvider services)
-    {
-        _web = new WebRequests(services);
-        HostFlow = (Current is null ? ExecutionContext.Capture() : null) ?? CreateEmptyFlow();
-    }
-
-    /// <summary>A flow that belongs to no work: that in which the host has started.</summary>
-    public ExecutionContext HostFlow { get; }
+    private readonly WebRequests _web = new(services);
 
     /// <summary>The work of the current flow; null once that has ended.</summary>
     public object? Current => RpcContextAccessor.Current is { } context ? (context as ServerCallContext)?.RunningCall : _web.Current;
@@ -27,29 +18,19 @@ internal sealed class AmbientWork
 
     public static ClaimsPrincipal? UserOf(object work) => work is IncomingCall call ? call.User : WebRequests.ReadUser(work);
 
-    /// <summary>Whether both are the same authenticated user, by their ids and names.</summary>
-    public static bool IsSameUser(ClaimsPrincipal? one, ClaimsPrincipal? other) =>
-        one?.Identity is { IsAuthenticated: true } && other is not null && KeyOf(one) is not (null, null, null) and var key
-        && key == KeyOf(other);
+    /// <summary>Whether both are the same object, or the same authenticated user by their ids and names.</summary>
+    public static bool IsSameUser(ClaimsPrincipal one, ClaimsPrincipal? other) => one == other
+        || (one.Identity is { IsAuthenticated: true } && other is not null && KeyOf(one) is not (null, null, null) and var key
+            && key == KeyOf(other));
 
     /// <summary>Returns the work of another flow; null once that has ended.</summary>
-    public object? In(ExecutionContext? flow)
+    public object? In(ExecutionContext flow)
     {
-        using (FlowSwitch.To(flow ?? HostFlow))
-        {
-            return Current;
-        }
+        object? work = null;
+        ExecutionContext.Run(flow, _ => work = Current, state: null);
+        return work;
     }
 
     private static (string?, string?, string?) KeyOf(ClaimsPrincipal user) =>
         (user.FindFirst(ClaimTypes.NameIdentifier)?.Value, user.FindFirst("sub")?.Value, user.Identity?.Name);
-
-    private static ExecutionContext CreateEmptyFlow()
-    {
-        ExecutionContext? empty = null;
-        var thread = new Thread(() => empty = ExecutionContext.Capture());
-        thread.UnsafeStart();
-        thread.Join();
-        return empty!;
-    }
 }

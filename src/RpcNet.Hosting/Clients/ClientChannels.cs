@@ -31,7 +31,7 @@ internal sealed class ClientChannels(
     PeerVerdicts peers,
     AgentTargets agents,
     AmbientWork ambient,
-    BlazorPages pages,
+    SharedServices singletons,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable, IDisposable
@@ -45,30 +45,33 @@ internal sealed class ClientChannels(
     // Channels to directors are created late, perhaps while the container is being disposed.
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
     private readonly TcpTransport _carrierEngine = services.GetRequiredService<CarriedListener>().Engine;
-    private readonly ScopedDependencies _dependencies = new(registration.Services, distrustsFactories: true);
     private readonly TestHostMarker? _test = services.GetService<TestHostMarker>();
 
     // Microsoft's container has one provider for the root. Others can have several, which share their scoped services.
     private readonly ScopeOwner? _rootOwner = services.GetService<IServiceProvider>() == services ? null : services.GetService<ScopeOwner>();
     private bool _disposed;
 
-    /// <summary>Returns the client of a contract. Consumers share one object, unless its calls need their scope.</summary>
-    public object GetClient(ClientFactory factory, IServiceProvider scope) =>
-        settings.Clients[factory.Name].NeedsScope && FindScope(factory.Name, scope) is var (owner, findFlow)
-            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name, factory.Contract), owner, findFlow))
-            : _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name, f.Contract)), this);
+    /// <summary>Returns the scope for a call that a door forwards.</summary>
+    public static ICallerScope? FindScopeOfRequest(RpcChannel channel, IServiceProvider request) =>
+        request.GetRequiredService<ClientChannels>().FindScope(channel, request);
 
-    /// <summary>Returns a client's scope and its <see cref="ScopeOwner.FindFlow"/>; null for the root, which has no owner.</summary>
-    public (ICallerScope Scope, Func<ExecutionContext?> FindFlow)? FindScope(string name, IServiceProvider scope)
+    /// <summary>Returns the client of a contract. Consumers share one object, unless its calls need their scope.</summary>
+    public object GetClient(ClientFactory factory, IServiceProvider scope)
     {
-        var owner = scope == services ? null : scope.GetRequiredService<ScopeOwner>();
-        if (owner is null || owner == _rootOwner)
+        if (settings.Clients[factory.Name].NeedsScope && GetChannel(factory.Name, factory.Contract) is var channel
+            && FindScope(channel, scope) is { } found)
         {
-            return null;
+            return factory.Create(channel, AdaptedCalls.InScope(found));
         }
 
-        var usesScopeContext = settings.Clients[name].UseScopeContext;
-        return (owner, () => owner.FindFlow(usesScopeContext));
+        return _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name, f.Contract), null), this);
+    }
+
+    /// <summary>Returns what a new client of a channel has of its scope; null for the root.</summary>
+    public ICallerScope? FindScope(RpcChannel channel, IServiceProvider scope)
+    {
+        var owner = scope == services ? null : scope.GetRequiredService<ScopeOwner>();
+        return owner is null || owner == _rootOwner ? null : new OwnedScope(scope, owner, singletons, channel.Filters);
     }
 
     /// <summary>Returns the channel of a client, which this object disposes.</summary>
@@ -151,7 +154,7 @@ internal sealed class ClientChannels(
         var hasOwnWatch = client.Credentials.Count > 0
             && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
         var hasOwnIdentity = client.HasCertificate || !client.Upgrade.IsEmpty;
-        var key = client.Filters.Count > 0 || hasOwnIdentity || client.ForwardsContext || hasOwnWatch
+        var key = client.NeedsScope || hasOwnIdentity || hasOwnWatch
             ? null
             : ChannelKey.Of(target, client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
@@ -206,7 +209,7 @@ internal sealed class ClientChannels(
             var metadata = new RpcMetadata();
             foreach (var add in client.Credentials)
             {
-                await CallerScope.RunAsync(caller: null, services, scope => add(metadata, scope, cancellationToken)).ConfigureAwait(false);
+                await CallerScope.RunInNewAsync(services, scope => add(metadata, scope, cancellationToken)).ConfigureAwait(false);
             }
 
             return metadata;
@@ -257,9 +260,9 @@ internal sealed class ClientChannels(
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
         ForwardContext = client.ForwardsContext || registration.HasCluster
-            ? new ContextForwarder(client, ambient, pages, peers, SafeLogger.Create(loggers, HostingLog.Category)).Apply
+            ? new ContextForwarder(client, ambient, peers, SafeLogger.Create(loggers, HostingLog.Category)).Apply
             : null,
-        CallerSources = new CallerSources(ambient, _dependencies),
+        BeginToken = client.GetToken is { } getToken ? scope => new BearerToken(getToken, scope as CallerScope, ambient, services) : null,
         AgentBorder = border,
         CarrierEngine = _carrierEngine,
         ConfigureUpgrade = client.Upgrade.Combine(services),
@@ -267,7 +270,7 @@ internal sealed class ClientChannels(
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,
         Serializer = client.GetSerializer(),
-        Filters = CallerFilters.Arrange([.. client.Filters.Select(make => make(services))], _dependencies),
+        Filters = [.. client.Filters.Select(make => make(services))],
         Services = services,
         Host = registration.HasServer || registration.Servers.Count > 0 ? host : LocalHost.Current,
     };

@@ -5,9 +5,8 @@ using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Clients;
 
-/// <summary>Gives a client's calls the metadata and the user of the call or HTTP request that is being handled.</summary>
-internal sealed class ContextForwarder(
-    RpcClientOptions client, AmbientWork ambient, BlazorPages pages, PeerVerdicts peers, ILogger logger)
+/// <summary>Gives a client's calls the user of its scope, and the metadata of the call or HTTP request that is being handled.</summary>
+internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambient, PeerVerdicts peers, ILogger logger)
 {
     private bool _hasWarned;
 
@@ -21,70 +20,78 @@ internal sealed class ContextForwarder(
         }
 
         options ??= new RpcCallOptions();
-        var (relation, ownersFlow) = (AdaptedCalls.ScopeOf(options) as ScopeOwner)?.Judge() ?? (FlowRelation.Own, null);
+        var scope = AdaptedCalls.ScopeOf(options) as OwnedScope;
+        var owner = scope?.Owner.FindWork();
+        var user = AdaptedCalls.NamedUserOf(options);
+        if (user is null && owner is null && scope is { HasEnded: false })
+        {
+            user = scope.Owner.FindConnectedUser();
+        }
+
+        if (client.ForwardsUser && user is null && owner is null)
+        {
+            WarnOnce(method, scope);
+        }
 
         // The source can end while it's read, and its object can then belong to another user's call.
-        var source = FindSource();
+        var source = owner ?? ambient.Current;
         try
         {
-            var isUsable = source is not null && !pages.IsStranger(source)
-                && (ownersFlow is not null || MayUseCurrent(source, relation, options));
-            if (!isUsable)
+            var isUsable = owner is not null || (source is not null && IsOfCaller(source, scope, user));
+            var added = Add(options, user, isUsable ? source : null, isOwner: owner is not null);
+            if (FindSource() == source)
             {
-                WarnOnce(method, source, options);
+                return added;
             }
-
-            var added = Add(isUsable ? source : null, options);
-            return FindSource() == source ? added : Add(source: null, options);
         }
         catch (Exception) when (FindSource() != source)
         {
-            return Add(source: null, options);
+            // The call goes without what the source had.
         }
 
-        object? FindSource() => ownersFlow is null ? ambient.Current : ambient.In(ownersFlow);
+        return Add(options, user, source: null, isOwner: false);
+
+        object? FindSource() => owner is null ? ambient.Current : scope!.Owner.FindWork();
     }
 
-    /// <summary>In doubt, metadata follows the flow. A user doesn't, and never travels with another user's metadata.</summary>
-    private bool MayUseCurrent(object current, FlowRelation relation, RpcCallOptions options)
+    /// <summary>Whether a call whose scope has no running request may take the metadata of the current one.</summary>
+    private bool IsOfCaller(object current, OwnedScope? scope, ClaimsPrincipal? user)
     {
-        if (relation != FlowRelation.Unknown)
+        if (user is not null)
         {
-            return relation == FlowRelation.Own;
+            return AmbientWork.IsSameUser(user, AmbientWork.UserOf(current));
         }
 
-        if (AdaptedCalls.NamedUserOf(options) is { } named)
-        {
-            return AmbientWork.IsSameUser(named, AmbientWork.UserOf(current));
-        }
-
-        return !client.ForwardsUser && !client.ForwardedKeys.Contains("authorization");
+        // A client that has outlived its request is used in those of other users.
+        var hasCredentials = client.ForwardsUser || client.ForwardedKeys.Contains("authorization");
+        return BlazorDispatcher.Current is null && !(hasCredentials && scope is { Owner.IsClaimed: true });
     }
 
-    private void WarnOnce(RpcMethod method, object? source, RpcCallOptions options)
+    private void WarnOnce(RpcMethod method, OwnedScope? scope)
     {
         // Without a scope or a request, there's no user that the application could have meant.
-        var mayHaveUser = source is not null || AdaptedCalls.ScopeOf(options) is not null;
-        var lacksUser = client.ForwardsUser && AdaptedCalls.NamedUserOf(options) is null;
-        if (mayHaveUser && lacksUser && !Interlocked.Exchange(ref _hasWarned, true))
+        var mayHaveUser = scope is not null || ambient.Current is not null;
+        if (mayHaveUser && !Interlocked.Exchange(ref _hasWarned, true))
         {
             HostingLog.UserNotForwarded(logger, method.FullName);
         }
     }
 
-    private RpcCallOptions Add(object? source, RpcCallOptions options)
+    /// <param name="user">The user of WithUser, or of the scope's hub or circuit.</param>
+    /// <param name="isOwner">Whether the source is the call or request of the client's scope.</param>
+    private RpcCallOptions Add(RpcCallOptions options, ClaimsPrincipal? user, object? source, bool isOwner)
     {
         if (source is not null && client.ForwardedKeys.Count > 0)
         {
             options = options with { Metadata = AddMetadata(source, options.Metadata) };
         }
 
-        if (AdaptedCalls.NamedUserOf(options) is { } named)
+        if (!client.ForwardsUser && AdaptedCalls.NamedUserOf(options) is null)
         {
-            return options.WithUser(Write(named, source));
+            return options;
         }
 
-        return client.ForwardsUser ? options.WithUser(WriteCaller(source)) : options;
+        return options.WithUser(user is null ? WriteCaller(isOwner ? source : null) : Write(user, source));
     }
 
     /// <summary>If the user is that of the source, the source also knows the scheme, the expiration, and whether it's a member.</summary>

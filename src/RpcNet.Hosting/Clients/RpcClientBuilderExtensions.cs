@@ -23,11 +23,9 @@ public static class RpcClientBuilderExtensions
     /// Runs a filter around this client's calls, inside the filters added before. Dependency injection creates the filter.
     /// </summary>
     /// <remarks>
-    /// The filter runs around each attempt, so it runs again when a call is retried.
-    /// The filter is created once, unless it's scoped or its constructor needs a scoped service. It's then created for each attempt, in
-    /// the scope that the client was injected in, or in a new scope if there's none. If it gets a scoped service only through a
-    /// factory, register the filter as scoped. A filter that asks <c>context.Services</c> for a service of an ended scope before the
-    /// first attempt fails the call with <c>ObjectDisposedException</c>.
+    /// The filter runs once for each call. Retries happen inside it.
+    /// The filter is created once if it's a singleton, or its constructor takes only singletons. Otherwise each injected client gets
+    /// its own from its scope. A client without a scope creates one for each call, in a new scope.
     /// </remarks>
     /// <returns>The builder.</returns>
     public static IRpcClientBuilder AddFilter<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TFilter>(
@@ -36,7 +34,7 @@ public static class RpcClientBuilderExtensions
         builder.Configure(static options => options.AddFilter<TFilter>());
 
     /// <summary>Runs a filter around this client's calls, inside the filters added before.</summary>
-    /// <remarks>The filter runs around each attempt, so it runs again when a call is retried.</remarks>
+    /// <remarks>The filter runs once for each call. Retries happen inside it.</remarks>
     /// <returns>The builder.</returns>
     public static IRpcClientBuilder AddFilter(this IRpcClientBuilder builder, IRpcFilter filter)
     {
@@ -46,8 +44,8 @@ public static class RpcClientBuilderExtensions
 
     /// <summary>Sends a bearer token with each call that has no "authorization" metadata of its own.</summary>
     /// <remarks>
-    /// If the delegate needs a scope or request that has ended during the call, the call keeps its old token. Without an old token,
-    /// the call fails with <c>ObjectDisposedException</c>.
+    /// The token is added after all filters. Retries send the same token. If a server rejects it after a wait or a retry, the delegate
+    /// is asked again, unless the caller's scope or request has ended and no server can check that the user is the same.
     /// </remarks>
     /// <param name="builder">The builder.</param>
     /// <param name="getToken">

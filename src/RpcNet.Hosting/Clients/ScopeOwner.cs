@@ -1,80 +1,51 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
-using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.Hosting.Clients;
 
 /// <summary>
-/// Knows which request, call or Blazor circuit a scope belongs to, and whether the current flow is someone else's.
-/// A scoped service; thread-safe.
+/// Whom a scope belongs to, as stated by what has created it: a call, a request, a hub or a Blazor circuit. Any other scope belongs
+/// to nobody. A scoped service; thread-safe.
 /// </summary>
 /// <remarks>design/decisions/0055-a-call-has-the-context-of-its-scope.md has the reasons.</remarks>
-internal sealed class ScopeOwner(IServiceProvider scope, AmbientWork ambient, BlazorPages pages) : ICallerScope
+internal sealed class ScopeOwner(IServiceProvider scope, AmbientWork ambient)
 {
     private readonly Lazy<Func<ClaimsPrincipal?>?> _circuit = new(() => BlazorCircuits.Find(scope), LazyThreadSafetyMode.PublicationOnly);
 
-    /// <summary>The flow that has first used the scope, until a flow turns up that is certainly the owner's.</summary>
-    private volatile ExecutionContext? _flow = ExecutionContext.Capture();
+    /// <summary>The flow of the scope's call or request; null for other scopes.</summary>
+    private volatile ExecutionContext? _flow;
+    private volatile ClaimsPrincipal? _userOfHub;
 
-    public IServiceProvider? Services => CallerScope.UnlessEnded(scope);
+    /// <summary>Whether a call, a request or a hub has claimed the scope. It may have ended since.</summary>
+    public bool IsClaimed => _flow is not null || _userOfHub is not null;
 
-    /// <summary>Notes the current flow for the scope of a call or request that starts, before a stranger can use that scope.</summary>
-    public static void Claim(IServiceProvider? scope) => scope?.GetService<ScopeOwner>();
-
-    /// <summary>Returns the flow in which a call must start; null for the current one.</summary>
-    /// <param name="usesScopeContext">See <see cref="RpcClientOptions.UseScopeContext"/>.</param>
-    public ExecutionContext? FindFlow(bool usesScopeContext)
+    /// <summary>Gives a scope to the call or request that starts in the current flow.</summary>
+    public static void Claim(IServiceProvider? scope)
     {
-        var (relation, ownersFlow) = Judge();
-        var switches = relation == FlowRelation.Stranger || (usesScopeContext && relation != FlowRelation.Own);
-        return switches ? ownersFlow ?? ambient.HostFlow : null;
-    }
-
-    /// <summary>Says whose the current flow is. If the owner runs in another flow, returns that flow too.</summary>
-    public (FlowRelation Relation, ExecutionContext? OwnersFlow) Judge()
-    {
-        try
+        if (scope?.GetService<ScopeOwner>() is { _flow: null } owner)
         {
-            return Compare();
-        }
-        catch (ObjectDisposedException)
-        {
-            // A request or call has ended while it was read.
-            return (FlowRelation.Unknown, null);
+            owner._flow = ExecutionContext.Capture();
         }
     }
 
-    private (FlowRelation, ExecutionContext?) Compare()
+    public static void ClaimForHub(IServiceProvider scope, ClaimsPrincipal? user) =>
+        scope.GetService<ScopeOwner>()?._userOfHub = user ?? new ClaimsPrincipal();
+
+    /// <summary>Returns the scope's call or request; null if it has none, or that has ended.</summary>
+    public object? FindWork()
     {
-        var flow = _flow;
-        var known = ambient.In(flow);
-        var current = ambient.Current;
-        if (IsOwner(current))
+        // Middleware can give a request another scope, and a call through the HTTP door borrows that of its request.
+        if (ambient.Current is { } current && HasThisScope(current))
         {
-            if (known != current && !IsOwner(known))
-            {
-                // A circuit gets a new request when its browser reconnects.
-                _flow = ExecutionContext.Capture();
-                pages.ForgetCurrent();
-            }
-
-            return (FlowRelation.Own, null);
+            _flow ??= ExecutionContext.Capture();
+            return current;
         }
 
-        if (IsOwner(known))
-        {
-            return (current is null ? FlowRelation.Background : FlowRelation.Stranger, flow);
-        }
-
-        if (current is not null && ContradictsCircuit(current))
-        {
-            return (FlowRelation.Stranger, null);
-        }
-
-        return (current is null || current == known ? FlowRelation.Own : FlowRelation.Unknown, null);
+        return _flow is { } flow ? ambient.In(flow) : null;
     }
 
-    private bool IsOwner(object? work) => work is not null && (HasThisScope(work) || HasCircuitsUser(work));
+    /// <summary>Returns the user of the scope's hub or circuit; null for other scopes.</summary>
+    public ClaimsPrincipal? FindConnectedUser() => IsClaimed ? _userOfHub : _circuit.Value?.Invoke();
 
     private bool HasThisScope(object work)
     {
@@ -89,10 +60,4 @@ internal sealed class ScopeOwner(IServiceProvider scope, AmbientWork ambient, Bl
             return false;
         }
     }
-
-    /// <summary>A circuit gets the very object that is the user of its connection's request.</summary>
-    private bool HasCircuitsUser(object work) => _circuit.Value?.Invoke() is { } user && user == AmbientWork.UserOf(work);
-
-    private bool ContradictsCircuit(object work) =>
-        _circuit.Value is { } getUser && !AmbientWork.IsSameUser(getUser(), AmbientWork.UserOf(work));
 }

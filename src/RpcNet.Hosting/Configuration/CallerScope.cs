@@ -2,32 +2,37 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.Hosting.Configuration;
 
-/// <summary>Gives a client's tokens and filters the scope of the caller, so that callers never share a scoped service.</summary>
-internal static class CallerScope
+/// <summary>What one client object has of the scope that it was injected in, so that callers never share a scoped service.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="filters">The client's filters. Those that need a scope are created now, and last as long as the client.</param>
+internal class CallerScope(IServiceProvider scope, SharedServices singletons, IEnumerable<IRpcFilter> filters) : ICallerScope
 {
-    /// <summary>Returns a scope that only lends its services, whoever owns it.</summary>
-    public static ICallerScope Of(IServiceProvider scope) => new Unowned(scope);
+    private readonly (ScopedFilter Source, IRpcFilter Made)[] _filters = [.. filters.OfType<ScopedFilter>().Select(f => (f, f.Create(scope)))];
 
-    /// <summary>Returns the services, or null after their scope has ended.</summary>
-    public static IServiceProvider? UnlessEnded(IServiceProvider scope)
+    public IServiceProvider Services => HasEnded ? singletons : scope;
+
+    public bool HasEnded
     {
-        try
+        get
         {
-            _ = scope.GetService<IServiceProvider>();
-            return scope;
-        }
-        catch (ObjectDisposedException)
-        {
-            return null;
+            try
+            {
+                _ = scope.GetService<IServiceProvider>();
+                return false;
+            }
+            catch (ObjectDisposedException)
+            {
+                return true;
+            }
         }
     }
 
-    /// <summary>Runs code with the caller's scope, or with a new one if the caller has none.</summary>
-    public static async ValueTask RunAsync(IServiceProvider? caller, IServiceProvider root, Func<IServiceProvider, ValueTask> run)
+    /// <summary>Runs code in a new scope, for a caller that has none.</summary>
+    public static async ValueTask RunInNewAsync(IServiceProvider root, Func<IServiceProvider, ValueTask> run)
     {
-        if ((caller is null || caller == root ? CreateScope(root) : null) is not { } own)
+        if (CreateScope(root) is not { } own)
         {
-            await run(caller ?? root).ConfigureAwait(false);
+            await run(root).ConfigureAwait(false);
             return;
         }
 
@@ -35,6 +40,20 @@ internal static class CallerScope
         {
             await run(own.ServiceProvider).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns null for the filter of another client.</summary>
+    public IRpcFilter? Find(ScopedFilter source)
+    {
+        foreach (var filter in _filters)
+        {
+            if (filter.Source == source)
+            {
+                return filter.Made;
+            }
+        }
+
+        return null;
     }
 
     private static AsyncServiceScope? CreateScope(IServiceProvider root)
@@ -48,10 +67,5 @@ internal static class CallerScope
             // A service may make a last call while the container disposes it.
             return null;
         }
-    }
-
-    private sealed class Unowned(IServiceProvider scope) : ICallerScope
-    {
-        public IServiceProvider? Services => UnlessEnded(scope);
     }
 }

@@ -68,14 +68,9 @@ public sealed class RpcClientOptions
     /// <summary>When a failed or slow call is sent again.</summary>
     public RpcRetryOptions Retries { get; set; } = new();
 
-    /// <summary>
-    /// Whether calls take their ambient values from the scope that the client was injected in, wherever they're made. Turn
-    /// it on if a filter must see the scope's request on a background thread, or must not see other requests.
-    /// </summary>
-    /// <value>Default false: filters see the current flow, unless it's certain that the flow is another request's.</value>
-    public bool UseScopeContext { get; set; }
-
     internal List<Func<IServiceProvider, IRpcFilter>> Filters { get; } = [];
+
+    internal Func<IServiceProvider, CancellationToken, ValueTask<string>>? GetToken { get; private set; }
 
     /// <summary>They add the client's token to the metadata of its questions to directors.</summary>
     internal List<Func<RpcMetadata, IServiceProvider, CancellationToken, ValueTask>> Credentials { get; } = [];
@@ -97,7 +92,7 @@ public sealed class RpcClientOptions
     internal IEnumerable<string> ClaimsOfUsers => ForwardsUser ? ForwardedClaims : DefaultClaims;
 
     /// <summary>Whether a call depends on the scope that the client is injected in.</summary>
-    internal bool NeedsScope => Filters.Count > 0 || ForwardsContext;
+    internal bool NeedsScope => Filters.Count > 0 || GetToken is not null || ForwardsContext;
 
     internal bool HasCertificate => Certificate is { Length: > 0 };
 
@@ -105,6 +100,7 @@ public sealed class RpcClientOptions
     /// Whether the client needs its own connections, because they differ from those of the cluster's registry.
     /// </summary>
     internal bool NeedsOwnConnections => Filters.Count > 0
+        || GetToken is not null
         || TargetHost is { Length: > 0 }
         || HasCertificate
         || Connections != Defaults.Connections
@@ -113,7 +109,7 @@ public sealed class RpcClientOptions
         || _serializer != Defaults._serializer;
 
     /// <summary>Runs a filter around this client's calls, inside the filters added before.</summary>
-    /// <remarks>The filter runs around each attempt, so it runs again when a call is retried.</remarks>
+    /// <remarks>The filter runs once for each call. Retries happen inside it.</remarks>
     /// <returns>These options.</returns>
     public RpcClientOptions AddFilter(IRpcFilter filter)
     {
@@ -123,14 +119,12 @@ public sealed class RpcClientOptions
     }
 
     /// <summary>Runs a filter around this client's calls.</summary>
-    /// <remarks>Dependency injection creates it once, or for each attempt in the caller's scope if it needs a scoped service.</remarks>
+    /// <remarks>Dependency injection creates it once if it takes only singletons, and otherwise with each injected client.</remarks>
     /// <returns>These options.</returns>
     public RpcClientOptions AddFilter<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TFilter>()
         where TFilter : class, IRpcFilter
     {
-        Filters.Add(static root => new ScopedDependencies(root.GetRequiredService<RpcNetRegistration>().Services).AreNeededBy(typeof(TFilter))
-            ? new ScopedFilter(typeof(TFilter), Create, root)
-            : Create(root));
+        Filters.Add(static root => root.GetRequiredService<SharedServices>().CanShare(typeof(TFilter)) ? Create(root) : new ScopedFilter(Create, root));
         return this;
 
         static IRpcFilter Create(IServiceProvider services) => ActivatorUtilities.GetServiceOrCreateInstance<TFilter>(services);
@@ -146,7 +140,7 @@ public sealed class RpcClientOptions
     {
         ArgumentNullException.ThrowIfNull(getToken);
         Credentials.Add(AddTokenAsync);
-        Filters.Add(root => new BearerTokenFilter(getToken, root));
+        GetToken ??= getToken;
         return this;
 
         async ValueTask AddTokenAsync(RpcMetadata metadata, IServiceProvider scope, CancellationToken cancellationToken)
@@ -175,12 +169,12 @@ public sealed class RpcClientOptions
     }
 
     /// <summary>
-    /// Makes each call with the rights of the user whose call or HTTP request is being handled, and never with this process's rights.
-    /// Without a user, the call is anonymous.
+    /// Makes each call with the rights of the user of the scope that the client was injected in, and never with this process's rights.
+    /// The scope of a running request, call, hub or Blazor circuit has a user. Anywhere else, as in a singleton, the call is anonymous.
     /// </summary>
     /// <remarks>
-    /// The servers must call AcceptForwardedUsers, and be members of this process's cluster. A client that is injected in a scope only
-    /// forwards the user of that scope. To name a user yourself, call WithUser on the client.
+    /// The servers must call AcceptForwardedUsers, and be members of this process's cluster. To name a user yourself,
+    /// call WithUser on the client.
     /// </remarks>
     /// <param name="claimTypes">
     /// The claims to pass on. Without any: the name, the id, the roles, and the claims that were forwarded to this process.
@@ -227,6 +221,7 @@ public sealed class RpcClientOptions
         }
 
         Filters.AddRange(other.Filters);
+        GetToken ??= other.GetToken;
         ForwardedKeys.UnionWith(other.ForwardedKeys);
         ForwardedClaims.UnionWith(other.ForwardedClaims);
         KeepsClaims |= other.KeepsClaims;

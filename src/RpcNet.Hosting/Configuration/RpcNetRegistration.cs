@@ -65,8 +65,3 @@ internal sealed class RpcNetRegistration
         return within?.Exists() == true ? within : Section;
     }
 }
-
-/// <summary>One AddRpcClient.</summary>
-/// <param name="Name">The client's name: the options' name and the key below RpcNet:Clients.</param>
-/// <param name="ServiceType">The contract.</param>
-internal sealed record ClientRegistration(string Name, Type ServiceType);

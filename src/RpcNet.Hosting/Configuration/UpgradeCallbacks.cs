@@ -21,7 +21,7 @@ internal sealed class UpgradeCallbacks
             return null;
         }
 
-        return (context, cancellationToken) => CallerScope.RunAsync(caller: null, root, async scope =>
+        return (context, cancellationToken) => CallerScope.RunInNewAsync(root, async scope =>
         {
             var scoped = new WebSocketUpgradeContext(context.Url, context.Headers, scope);
             foreach (var callback in _callbacks)

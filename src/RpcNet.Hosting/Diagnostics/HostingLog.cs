@@ -142,8 +142,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         2060,
         LogLevel.Warning,
-        "A call to {Method} is anonymous, because ForwardUser can't tell whose call it is: the client is used outside of "
-            + "the request that it was injected in. Name the user with WithUser. This is logged once for each client")]
+        "A call to {Method} is anonymous, because ForwardUser can't tell whose call it is: the client wasn't injected in "
+            + "the scope of a running request, call, hub or circuit. Inject it there, or name the user with WithUser. This is logged once for each client")]
     public static partial void UserNotForwarded(ILogger logger, string method);
 
     [LoggerMessage(2068, LogLevel.Information, InspectedAdvice)]

@@ -37,10 +37,7 @@ internal static class TestHosting
         UseInMemory(builder.Services, transport, time);
         configureServices?.Invoke(builder.Services);
         HostStop.AddMarkers(builder.Services);
-        using (isStandIn ? FlowSwitch.ToEmpty() : default)
-        {
-            return builder.Build();
-        }
+        return isStandIn ? EmptyFlow.Run(builder.Build) : builder.Build();
     }
 
     /// <summary>Replaces an application's sockets, certificates and clock.</summary>
@@ -65,7 +62,7 @@ internal static class TestHosting
     }
 
     /// <summary>Creates a channel with a certificate that test hosts trust.</summary>
-    public static RpcChannel CreateChannel(InMemoryTransport transport, IPEndPoint address, TimeProvider time) => new(
+    public static RpcChannel CreateChannel(InMemoryTransport transport, IPEndPoint address, TimeProvider time) => new RpcChannel(
         transport,
         new RpcChannelOptions
         {
@@ -77,7 +74,7 @@ internal static class TestHosting
                 ValidateServer = TestCertificates.Shared.Trust,
             },
         },
-        timeProvider: time);
+        timeProvider: time).AllowTestUsers();
 
     public static async ValueTask DisposeAsync(IHost host)
     {

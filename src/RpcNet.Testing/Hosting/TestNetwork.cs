@@ -64,8 +64,7 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         {
             if (!_channels.TryGetValue(port, out var channel))
             {
-                // With the host's identity, the test can name a user, as other members do.
-                channel = services.GetRequiredService<IRpcChannelFactory>().Create($"{Transport.Address}:{port}");
+                channel = services.GetRequiredService<IRpcChannelFactory>().Create($"{Transport.Address}:{port}").AllowTestUsers();
                 _channels[port] = channel;
             }
 

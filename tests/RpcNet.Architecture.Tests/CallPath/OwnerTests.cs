@@ -19,7 +19,8 @@ public sealed class OwnerTests
 
     [Theory]
     [InlineData("Dispatcher|IncomingCall", @"Slot(Gate|Grant|Queue|Mode)|MethodSlots|Overload\w+|MemoryGate")]
-    [InlineData("ClientCall|AttemptLoop|Subchannel", "Slot(Lines|Turns|Tickets?)|FilterRun|OpenCalls|CallWait")]
+    [InlineData("ClientCall|AttemptLoop|Subchannel", "Slot(Lines|Turns|Tickets?)|OpenCalls|CallWait")]
+    [InlineData("ClientCall|UnaryCall|StreamingCall|AttemptLoop|Subchannel|DirectSender|CallSetup", "IRpcFilter|ClientCallContext|ClientFilters")]
     public void CallPath_DoesNotKnowMechanisms(string path, string mechanisms) =>
         Assert.Empty(FindUses(Types.Value, path, mechanisms));
 

@@ -49,7 +49,7 @@ public sealed class ForwardingTests
             seen = Describe(call);
             if (call.Method.Name != "Read")
             {
-                await d.Worker.Services.GetRequiredService<IContract>().ReadAsync("", token);
+                await call.Services!.GetRequiredService<IContract>().ReadAsync("", token);
             }
         };
         foreach (var (door, call) in CallsOf([.. Forwarding, Door.Contract, Door.Grpc]))
@@ -74,9 +74,14 @@ public sealed class ForwardingTests
         await using var d = await StartAsync(environment: Environments.Development);
         var headers = await SignInAsync(d, "ann");
         headers["tenant"] = "acme";
-        var client = (startsAtWorker ? d.Worker : d.Front).Services.GetRequiredService<IContract>();
+        IContract client = null!;
         ExecutionContext? context = null;
-        _endpoint = () => Task.FromResult($"{context = ExecutionContext.Capture()}");
+        _endpoint = () =>
+        {
+            var scope = new RpcContextAccessor().Context?.Services ?? new HttpContextAccessor().HttpContext!.RequestServices;
+            client = scope.GetRequiredService<IContract>();
+            return Task.FromResult($"{context = ExecutionContext.Capture()}");
+        };
         d.Script.OnCall = (_, _) => _endpoint();
         await (startsAtWorker ? CallAsync(d, Door.HttpForwarded, new Call(RpcMethodKind.Unary), headers) : GetAsync(d, headers));
         var seen = "";
@@ -206,6 +211,7 @@ public sealed class ForwardingTests
             builder.Services.AddOutputCache().AddDataProtection().UseEphemeralDataProtectionProvider();
             builder.Services.AddAuthorization().AddAuthentication(static o => o.DefaultScheme = "Site")
                 .AddCookie("Site").AddCookie("Partner");
+            builder.Services.AddRpcClient<IContract>().ForwardUser();
             builder.Services.AddRpcGrpcClient<Probe.ProbeClient>().ForwardUser();
             builder.Services.ConfigureAll<RpcClientOptions>(ForwardPlan);
         },

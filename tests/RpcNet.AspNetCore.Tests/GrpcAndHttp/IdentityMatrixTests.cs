@@ -18,7 +18,6 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Func<IServiceProvider, Task>> _work = new();
     private Deployment _d = null!;
     private string _seen = "";
-    private bool _usesScopeContext;
 
     /// <summary>How work reaches the front end.</summary>
     private enum Via
@@ -30,14 +29,12 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
     private delegate Task<Outcome> Client(Call call);
 
     [Theory(Timeout = 120_000)]
-    [InlineData("cluster", false)]
-    [InlineData("agents", false)]
-    [TierData(Tier.CI, "cluster", true)]
-    [TierData(Tier.CI, "address", false)]
-    [TierData(Tier.CI, "director", false)]
-    public async Task Call_HasTheUserOfItsScope_AndNeverAStrangers(string target, bool usesScopeContext)
+    [InlineData("cluster")]
+    [InlineData("agents")]
+    [TierData(Tier.CI, "address")]
+    [TierData(Tier.CI, "director")]
+    public async Task Call_HasTheUserOfItsScope_AndNeverAStrangers(string target)
     {
-        _usesScopeContext = usesScopeContext;
         await StartAsync(target);
         foreach (var door in Enum.GetValues<Door>().Where(static door => door != Door.HttpLocal))
         {
@@ -79,7 +76,6 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
         await using var old = services.GetRequiredService<IRpcChannelFactory>().Create("cluster:old=yes");
         await old.ConnectAsync(waitForReady: true);
         Assert.Contains("AcceptForwardedUsers", (await old.CreateClient<IContract>().WithUser(carol).CallAsync(new(default))).Text);
-        Assert.Throws<ArgumentException>(() => ((IContract)new Contract(_d.Script)).WithUser(carol));
     }
 
     [Fact(Timeout = 120_000)]
@@ -99,7 +95,10 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _d.DisposeAsync();
 
-    private static string ContextOf(string user, Via via) => $"{user}|{user}|{user}|{user}|{(via == Via.Call ? "deadline" : "")}";
+    private static string ContextOf(string user, Via via) => $"{user}|{user}|{FlowOf(user, via)}";
+
+    /// <summary>As with HttpClient, filters, baggage and the deadline follow the flow.</summary>
+    private static string FlowOf(string user, Via via) => $"{user}|{user}|{(via == Via.Call ? "deadline" : "")}";
 
     private static ClaimsPrincipal User(string name) => new(new ClaimsIdentity([new(ClaimTypes.Name, name), new("secret", "s")], "Test"));
 
@@ -118,9 +117,6 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
             return next(call);
         }));
 
-    /// <summary>The context in Ann's flow if the scope has no running owner: nothing is forwarded, and the rest is hers.</summary>
-    private string InDoubt(Via via) => _usesScopeContext ? Nobody : $"||ann|ann|{(via == Via.Call ? "deadline" : "")}";
-
     /// <summary>Makes each call, and then returns its name and the context that it must have had.</summary>
     private async IAsyncEnumerable<(string Source, string Expected)> ListInside(Door door, Call call)
     {
@@ -134,16 +130,16 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
             yield return ($"own {via}", ContextOf("bob", via));
 
             await RunAsync("bob", via, _ => Resolve(root, door)(call));
-            yield return ($"singleton in a {via}", ContextOf("bob", via));
+            yield return ($"singleton in a {via}", $"|bob|{FlowOf("bob", via)}");
 
             await using var child = root.CreateAsyncScope();
             await RunAsync("bob", via, _ => Resolve(child.ServiceProvider, door)(call));
-            yield return ($"scope within a {via}", ContextOf("bob", via));
+            yield return ($"scope within a {via}", $"|bob|{FlowOf("bob", via)}");
 
             await using var job = root.CreateAsyncScope();
             var ofJob = Resolve(job.ServiceProvider, door);
             await RunAsync("ann", via, _ => ofJob(call));
-            yield return ($"background scope in a {via}", InDoubt(via));
+            yield return ($"background scope in a {via}", $"|ann|{FlowOf("ann", via)}");
 
             await RunAsync("bob", via, scope =>
             {
@@ -151,7 +147,7 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
                 using var detached = ExecutionContext.SuppressFlow();
                 return Task.Run(() => client(call));
             });
-            yield return ($"{via} on a background thread", _usesScopeContext ? ContextOf("bob", via) : "bob|bob|||");
+            yield return ($"{via} on a background thread", "bob|bob|||");
 
             await foreach (var row in ListWithStranger(door, call, via))
             {
@@ -164,7 +160,7 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
                 yield return ($"WithUser in a {via}", "carol" + ContextOf("bob", via)["bob".Length..]);
 
                 await RunAsync("ann", via, _ => job.ServiceProvider.GetRequiredService<IContract>().WithUser(User("carol")).CallAsync(call));
-                yield return ($"WithUser of a background scope in a {via}", $"carol{InDoubt(via)}");
+                yield return ($"WithUser of a background scope in a {via}", $"carol||{FlowOf("ann", via)}");
             }
         }
     }
@@ -179,13 +175,13 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
                 early = Resolve(scope, door);
                 return RunAsync("ann", stranger, _ => early(call));
             });
-            yield return ($"{owner} in a stranger's {stranger}", ContextOf("bob", owner));
+            yield return ($"{owner} in a stranger's {stranger}", $"bob|bob|{FlowOf("ann", stranger)}");
 
             await RunAsync("bob", owner, scope => RunAsync("ann", stranger, _ => Resolve(scope, door)(call)));
-            yield return ($"{owner}, first used in a stranger's {stranger}", ContextOf("bob", owner));
+            yield return ($"{owner}, first used in a stranger's {stranger}", $"bob|bob|{FlowOf("ann", stranger)}");
 
             await RunAsync("ann", stranger, _ => early(call));
-            yield return ($"ended {owner} in a stranger's {stranger}", InDoubt(stranger));
+            yield return ($"ended {owner} in a stranger's {stranger}", $"||{FlowOf("ann", stranger)}");
 
             await RunAsync("bob", owner, async _ =>
             {
@@ -193,7 +189,7 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
                 var client = Resolve(kept.ServiceProvider, door);
                 await RunAsync("ann", stranger, _ => client(call));
             });
-            yield return ($"scope within a {owner}, in a stranger's {stranger}", InDoubt(stranger));
+            yield return ($"scope within a {owner}, in a stranger's {stranger}", $"|ann|{FlowOf("ann", stranger)}");
         }
     }
 
@@ -257,7 +253,6 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
                     _ => $"{kind}:role=worker",
                 };
                 var services = builder.Services;
-                services.ConfigureAll<RpcClientOptions>(o => o.UseScopeContext = _usesScopeContext);
                 services.AddRpcClient<IContract>(target).ForwardUser().Configure(Forward);
                 services.AddRpcGrpcClient<Probe.ProbeClient>(target).Configure(Forward);
                 services.AddRpcClient<IContract>(target, "plain").AddBearerToken(static (_, _) => new("admin"));

@@ -116,7 +116,7 @@ internal sealed class FakeWorkers : IAsyncDisposable
     {
         private readonly string _name = $"w{address.Port - 10_000:0000}";
 
-        public override async ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+        public override async ValueTask<AttemptResult<TResponse>> InvokeUnaryAsync<TRequest, TResponse>(
             RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
         {
             owner.Calls.Enqueue(_name);
@@ -126,7 +126,7 @@ internal sealed class FakeWorkers : IAsyncDisposable
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, expiry.Token);
             try
             {
-                return (TResponse)(object)await owner.Answer(_name, method, (int)(object)request!, deadline.Token);
+                return new((TResponse)(object)await owner.Answer(_name, method, (int)(object)request!, deadline.Token));
             }
             catch (OperationCanceledException) when (deadline.IsCancellationRequested)
             {
@@ -135,7 +135,7 @@ internal sealed class FakeWorkers : IAsyncDisposable
             }
         }
 
-        public override async ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+        public override async ValueTask<AttemptResult<TOutput>> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             TRequest request,
             IAsyncEnumerable<TInput> input,
@@ -153,10 +153,10 @@ internal sealed class FakeWorkers : IAsyncDisposable
                 await owner.Answer(_name, method, (int)(object)item!, cancellationToken);
             }
 
-            return (TOutput)(object)_name;
+            return new((TOutput)(object)_name);
         }
 
-        public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+        public override IAsyncEnumerable<AttemptResult<TOutput>> InvokeStreaming<TRequest, TInput, TOutput>(
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             TRequest request,
             IAsyncEnumerable<TInput>? input,
@@ -166,13 +166,13 @@ internal sealed class FakeWorkers : IAsyncDisposable
                 ? throw new RpcFaultException(RpcStatusCode.Unimplemented, "no load") { MayHaveExecuted = false }
                 : StreamAsync<TOutput>(method, (int)(object)request!, cancellationToken);
 
-        private async IAsyncEnumerable<TOutput> StreamAsync<TOutput>(
+        private async IAsyncEnumerable<AttemptResult<TOutput>> StreamAsync<TOutput>(
             RpcMethod method, int count, [EnumeratorCancellation] CancellationToken cancellationToken)
         {
             owner.Calls.Enqueue(_name);
             for (var i = 0; i < count; i++)
             {
-                yield return (TOutput)(object)await owner.Answer(_name, method, i, cancellationToken);
+                yield return new((TOutput)(object)await owner.Answer(_name, method, i, cancellationToken));
             }
         }
     }

@@ -27,15 +27,15 @@ internal class StubSubchannel : ISubchannel
         return default;
     }
 
-    public virtual ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+    public virtual ValueTask<AttemptResult<TResponse>> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public virtual ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+    public virtual ValueTask<AttemptResult<TOutput>> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, CallSetup setup, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public virtual IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+    public virtual IAsyncEnumerable<AttemptResult<TOutput>> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, CallSetup setup, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 }

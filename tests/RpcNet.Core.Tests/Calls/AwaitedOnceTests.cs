@@ -8,7 +8,7 @@ public sealed class AwaitedOnceTests
 {
     /// <summary>The paths of a unary call through the client. Each has its own implementation of the ValueTask.</summary>
     public static TheoryData<string, string> Ways => new MatrixTheoryData<string, string>(
-        ["InMemory", "Ngtcp2", "SystemNetQuic"], ["lane", "stream", "first call", "filters", "telemetry"]);
+        ["InMemory", "Ngtcp2", "SystemNetQuic"], ["lane", "stream", "first call", "telemetry"]);
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -91,7 +91,6 @@ public sealed class AwaitedOnceTests
     /// <summary>Two threads await a call at the moment when it ends: one of them gets the response.</summary>
     [Theory]
     [InlineData("lane")]
-    [InlineData("filters")]
     public async Task Call_AwaitedByTwoAsItEnds_OneGetsTheAnswer(string way)
     {
         await using var scene = await Scene.StartAsync("InMemory", way);
@@ -156,8 +155,7 @@ public sealed class AwaitedOnceTests
 
         public static async Task<Scene> StartAsync(string engine, string way)
         {
-            IRpcFilter[] filters = way == "filters" ? [new RpcInlineFilter(static (context, next) => next(context))] : [];
-            var fixture = await EngineFixture.StartAsync(engine, clientFilters: filters);
+            var fixture = await EngineFixture.StartAsync(engine);
             if (way != "first call")
             {
                 await fixture.Channel.ConnectAsync();

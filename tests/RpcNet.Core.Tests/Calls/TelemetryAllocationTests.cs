@@ -28,7 +28,7 @@ public sealed class TelemetryAllocationTests
         void Pass()
         {
             if (RpcTelemetry.IsClientEnabled | RpcTelemetry.IsServerEnabled
-                || RpcTelemetry.StartClient(Method, peer, NullLogger.Instance) is not null || RpcTelemetry.StartServer(Method, null!, null, null, null, NullLogger.Instance) is not null)
+                || RpcTelemetry.StartClient(Method, peer, NullLogger.Instance) is not null || RpcTelemetry.StartServer(Method, null!, default, NullLogger.Instance) is not null)
             {
                 Assert.Fail("Somebody listens.");
             }

@@ -251,11 +251,11 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public void Filters_OneServerConnectsSlowlyAndTheOtherIsDown_RunOnce()
+    public void Call_OneServerConnectsSlowlyAndTheOtherIsDown_IsSentOnce()
     {
         var call = new ScriptedCall(Until(600, Link.Connecting), new ScriptedServer("b") { Connection = static _ => Link.Down }).Run();
 
-        Assert.Equal(("a", 1), (call.Result, call.FilterRuns));
+        Assert.Equal(("a", 1), (call.Result, call.Sends));
     }
 
     [Fact]

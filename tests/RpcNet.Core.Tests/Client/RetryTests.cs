@@ -8,8 +8,8 @@ namespace RpcNet.Core.Tests.Client;
 /// <summary>Retries at a target that has one server.</summary>
 public sealed class RetryTests
 {
-    private static readonly RpcUnaryMethod<RpcEmpty, string> Once = Method(idempotent: false);
-    private static readonly RpcUnaryMethod<RpcEmpty, string> Idempotent = Method(idempotent: true);
+    private static readonly RpcUnaryMethod<int, string> Once = Method(idempotent: false);
+    private static readonly RpcUnaryMethod<int, string> Idempotent = Method(idempotent: true);
 
     [Theory]
     [InlineData(RpcStatusCode.Unavailable, true, true, 3)]
@@ -23,14 +23,13 @@ public sealed class RetryTests
     public async Task Fault_OfAnIdempotentCall_IsRetriedWhereThatHelps(RpcStatusCode status, bool mayHaveExecuted, bool idempotent, int sent)
     {
         var attempts = 0;
-        await using var fixture = await RpcFixture.StartAsync();
-        var channel = await ConnectAsync(fixture, new RpcRetryOptions { MaxAttempts = 3 }, _ =>
+        await using var fixture = await StartAsync(new RpcRetryOptions { MaxAttempts = 3 }, time: null, _ =>
         {
             Interlocked.Increment(ref attempts);
             throw new RpcFaultException(status, "no") { MayHaveExecuted = mayHaveExecuted };
         });
 
-        Assert.Equal(status, (await Eventually.Fault(channel.InvokeUnaryAsync(idempotent ? Idempotent : Once, default, null, default))).Status);
+        Assert.Equal(status, (await Eventually.Fault(fixture.Channel.InvokeUnaryAsync(idempotent ? Idempotent : Once, default, null, default))).Status);
         Assert.Equal(sent, attempts);
     }
 
@@ -38,14 +37,13 @@ public sealed class RetryTests
     public async Task Budget_UsedUp_LeavesCallsWithOneAttempt()
     {
         var attempts = 0;
-        await using var fixture = await RpcFixture.StartAsync();
-        var channel = await ConnectAsync(fixture, new RpcRetryOptions { MaxAttempts = 2, Budget = 0 }, _ =>
+        await using var fixture = await StartAsync(new RpcRetryOptions { MaxAttempts = 2, Budget = 0 }, time: null, _ =>
         {
             Interlocked.Increment(ref attempts);
             throw new RpcFaultException(RpcStatusCode.Unavailable, "no");
         });
 
-        await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => Eventually.Fault(channel.InvokeUnaryAsync(Idempotent, default, null, default))));
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => Eventually.Fault(fixture.Channel.InvokeUnaryAsync(Idempotent, default, null, default))));
 
         // Ten retries are free.
         Assert.Equal(40, attempts);
@@ -55,17 +53,19 @@ public sealed class RetryTests
     public async Task Deadline_PassesInThePause_IsDeadlineExceeded()
     {
         var (attempts, time) = (0, new FakeTimeProvider());
-        await using var fixture = await RpcFixture.StartAsync(time: time);
-        var channel = await ConnectAsync(
-            fixture,
+        var log = new LogRecorder();
+        await using var fixture = await StartAsync(
             new RpcRetryOptions(),
+            time,
             _ =>
             {
                 Interlocked.Increment(ref attempts);
                 throw new RpcFaultException(RpcStatusCode.Unavailable, "gone");
-            });
+            },
+            log);
 
-        var call = channel.InvokeUnaryAsync(Idempotent, default, new RpcCallOptions { Timeout = TimeSpan.FromMilliseconds(30) }, default);
+        var call = fixture.Channel.InvokeUnaryAsync(Idempotent, default, new RpcCallOptions { Timeout = TimeSpan.FromMilliseconds(30) }, default);
+        await WaitForRetryAsync(log);
         time.Advance(TimeSpan.FromMilliseconds(30));
         var fault = await Eventually.Fault(call);
 
@@ -76,11 +76,11 @@ public sealed class RetryTests
     public async Task Cancelled_DuringThePause_ThrowsWithTheCallersToken()
     {
         using var source = new CancellationTokenSource();
-        await using var fixture = await RpcFixture.StartAsync(time: new FakeTimeProvider());
-        var channel = await ConnectAsync(
-            fixture,
-            new RpcRetryOptions(), static _ => throw new RpcFaultException(RpcStatusCode.Unavailable, "gone"));
-        var call = channel.InvokeUnaryAsync(Idempotent, default, null, source.Token).AsTask();
+        var log = new LogRecorder();
+        await using var fixture = await StartAsync(
+            new RpcRetryOptions(), new FakeTimeProvider(), static _ => throw new RpcFaultException(RpcStatusCode.Unavailable, "gone"), log);
+        var call = fixture.Channel.InvokeUnaryAsync(Idempotent, default, null, source.Token).AsTask();
+        await WaitForRetryAsync(log);
         Assert.False(call.IsCompleted);
 
         source.Cancel();
@@ -113,35 +113,19 @@ public sealed class RetryTests
     [Fact]
     public async Task Server_AtItsLimit_ServesTheCallWhenItComesAgain()
     {
+        var log = new LogRecorder();
         await using var fixture = await RpcFixture.StartAsync(
-            new RpcServerOptions { MaxConcurrentCalls = 1 }, services: static map => map.AddService<IWhere>(new Here()));
+            new RpcServerOptions { MaxConcurrentCalls = 1 }, services: static map => map.AddService<IWhere>(new Here()), loggers: log);
         var trailers = 0;
-        await using var channel = fixture.CreateChannel(options => new RpcChannelOptions
-        {
-            Target = options.Target,
-            Tls = options.Tls,
-            Filters =
-            [
-                new RpcInlineFilter(async (context, next) =>
-                {
-                    try
-                    {
-                        await next(context);
-                    }
-                    catch (RpcFaultException e) when (e is { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false })
-                    {
-                        fixture.Service.Gate.TrySetResult(0);
-                        throw;
-                    }
-                }),
-            ],
-        });
         var first = fixture.Client.WaitAsync(1);
         await Eventually.True(() => fixture.Service.Running == 1);
 
         var options = new RpcCallOptions { OnTrailers = _ => trailers++ };
-        Assert.Equal("here", await Eventually.Soon(channel.CreateClient<IWhere>(options).AskAsync()));
+        var second = fixture.Channel.CreateClient<IWhere>(options).AskAsync();
+        await WaitForRetryAsync(log);
+        fixture.Service.Gate.TrySetResult(0);
 
+        Assert.Equal("here", await Eventually.Soon(second));
         Assert.Equal(1, await Eventually.Soon(first));
         Assert.InRange(trailers, 0, 1);
     }
@@ -153,20 +137,19 @@ public sealed class RetryTests
         public ValueTask<string> AskAsync(CancellationToken cancellationToken) => new(Gate);
     }
 
-    private static RpcUnaryMethod<RpcEmpty, string> Method(bool idempotent) =>
-        new("tests.v1.Retry", "Get", RpcMarshaller.Empty, RpcMarshaller.Value<string>(), idempotent);
+    private static RpcUnaryMethod<int, string> Method(bool idempotent) =>
+        new("tests.v1.Retry", "Get", RpcMarshaller.Value<int>(), RpcMarshaller.Value<string>(), idempotent);
 
-    /// <summary>A connected channel whose calls reach no server: the filter answers.</summary>
-    private static async Task<RpcChannel> ConnectAsync(RpcFixture fixture, RpcRetryOptions retries, Func<RpcCallContext, ValueTask> answer)
-    {
-        var channel = fixture.CreateChannel(options => new RpcChannelOptions
-        {
-            Target = options.Target,
-            Tls = options.Tls,
-            Retries = retries,
-            Filters = [new RpcInlineFilter((context, _) => answer(context))],
-        });
-        await channel.ConnectAsync();
-        return channel;
-    }
+    private static Task WaitForRetryAsync(LogRecorder log) =>
+        Eventually.True(() => log.Entries.Any(static entry => entry.Text.Contains("continues")));
+
+    /// <summary>The server's filter answers all calls.</summary>
+    private static Task<RpcFixture> StartAsync(
+        RpcRetryOptions retries, TimeProvider? time, Func<RpcCallContext, ValueTask> answer, LogRecorder? log = null) =>
+        RpcFixture.StartAsync(
+            new RpcServerOptions { Filters = [new RpcInlineFilter((context, _) => answer(context))] },
+            options => new RpcChannelOptions { Target = options.Target, Tls = options.Tls, Retries = retries },
+            static map => map.MapUnary<int, string>("tests.v1.Retry/Get", static (_, _, _) => new("")),
+            time: time,
+            loggers: log);
 }

@@ -38,7 +38,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public int Budget { get; init; } = 10;
 
-    public int FilterRuns { get; private set; }
+    public int Sends { get; private set; }
 
     public int Spent { get; private set; }
 
@@ -86,7 +86,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
             var step = failover.Slots.Route is { } line
                 ? WaitInLine(failover, line, out server)
                 : failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
-            FilterRuns += step.Kind == StepKind.Send ? 1 : 0;
+            Sends += step.Kind == StepKind.Send ? 1 : 0;
             step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
             Assert.NotEmpty(step.Reason);
             kept = step.Kind is StepKind.WaitForCandidate or StepKind.WaitForAnswer ? server : null;
@@ -155,7 +155,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
         if (fault.SlotTicket != SlotTickets.None)
         {
-            return failover.OnTicket(server, SlotTicket.Read(fault), sent: null);
+            return failover.OnTicket(server, SlotTicket.Read(fault.SlotTicket, fault.SlotTerms), sent: null);
         }
 
         if (failover.Slots.OnFault(server, fault, isCommitted: false) is { } back)

@@ -106,7 +106,8 @@ public sealed class SlotProtocolTests
     {
         using var reader = new FrameReader(await SendAsync(client, [mode, long.MaxValue]), 1000, 1000);
         var frame = (await Eventually.Soon(reader.ReadAsync(default)))!.Value;
-        return SlotTicket.Read(Faults.ToException(frame.Header, FrameExtension.Read(frame.Extension)));
+        var answer = FrameExtension.Read(frame.Extension);
+        return SlotTicket.Read(answer.Ticket, answer.Slot);
     }
 
     private Task<RpcFixture> StartAsync(RpcServerOptions? options = null) => RpcFixture.StartAsync(

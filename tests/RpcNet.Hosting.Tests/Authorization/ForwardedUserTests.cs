@@ -201,11 +201,19 @@ public sealed class ForwardedUserTests
             .MapUnary<string, string>("test.Who/Ask", static (_, call, _) => new($"{call.User.Identity!.Name}|{call.CallingMember}"));
     }
 
-    private static void Relay(IRpcNetBuilder rpc) => rpc.MapUnary<string, string>("test.Who/Relay", static async (_, call, _) =>
-    {
-        await using var next = call.Services!.GetRequiredService<IRpcChannelFactory>().Create("cluster:id=a", o => o.ForwardUser());
-        return await AskAsync(next);
-    });
+    private static void Relay(IRpcNetBuilder rpc) => rpc
+        .MapUnary<string, string>("test.Who/Relay", static async (_, call, _) =>
+        {
+            try
+            {
+                return await call.Services!.GetRequiredService<IWho>().AskAsync("");
+            }
+            catch (RpcFaultException fault)
+            {
+                return $"{fault.Status}";
+            }
+        })
+        .Services.AddRpcClient<IWho>("cluster:id=a").ForwardUser();
 
     private static async Task<string> AskAsync(IServiceProvider caller, string target)
     {
@@ -223,5 +231,11 @@ public sealed class ForwardedUserTests
         {
             return $"{fault.Status}";
         }
+    }
+
+    [RpcService("test.Who")]
+    public interface IWho
+    {
+        Task<string> AskAsync(string text);
     }
 }

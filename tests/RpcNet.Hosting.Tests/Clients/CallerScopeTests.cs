@@ -44,29 +44,42 @@ public sealed class CallerScopeTests
         Assert.Equal("Bearer nobody", await CallAsync(host.Services.GetRequiredKeyedService<IWork>(name)));
         Assert.Equal("Bearer nobody", await CallAsync(bob.ServiceProvider.GetRequiredService<Consumer>().Client));
         await ann.DisposeAsync();
-        Assert.Equal("Bearer nobody", await CallAsync(ofAnn));
+        if (way.Contains("filter"))
+        {
+            Assert.Equal("Bearer ann", await CallAsync(ofAnn));
+        }
+        else
+        {
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => CallAsync(ofAnn));
+        }
     }
 
-    [Theory(Timeout = 60_000)]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Call_WhoseScopeEndsWhileItGetsItsToken_SucceedsUnlessItNeedsThatScope(bool needsScope)
+    [Fact(Timeout = 60_000)]
+    public async Task Token_FromASingleton_WorksAfterTheScopeHasEnded()
     {
-        var ended = new TaskCompletionSource();
         await using var server = await StartServerAsync();
-        await using var host = await StartClientAsync(server, name: null, client => client.AddBearerToken(async (services, token) =>
-        {
-            await ended.Task;
-            return needsScope ? await ReadAsync(services, token) : $"{services.GetRequiredService<TimeProvider>().GetTimestamp()}";
-        }));
+        await using var host = await StartClientAsync(server, name: null, static client => client
+            .AddBearerToken(static (services, _) => new(services.GetRequiredService<Holder<string>>().Value))
+            .Services.AddSingleton(new Holder<string>("site")));
         var scope = SignIn(host, "ann");
+        var client = scope.ServiceProvider.GetRequiredService<IWork>();
 
-        var call = scope.ServiceProvider.GetRequiredService<IWork>().UnaryAsync(Token);
         await scope.DisposeAsync();
-        ended.SetResult();
 
-        Assert.Equal(needsScope ? typeof(ObjectDisposedException) : null, (await Record.ExceptionAsync(async () => await call))?.GetType());
-        Assert.Equal(needsScope ? 0 : 1, _seen.Count);
+        Assert.Equal("Bearer site", await CallAsync(client));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Token_ThatNeverComes_EndsTheCallAtItsDeadline()
+    {
+        await using var server = await StartServerAsync();
+        await using var host = await StartClientAsync(
+            server, name: null, static client => client.AddBearerToken(static (_, _) => new(new TaskCompletionSource<string>().Task)));
+        var client = host.Services.GetRequiredService<IWork>().WithTimeout(TimeSpan.FromMilliseconds(20));
+
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(async () => await client.UnaryAsync(Token));
+
+        Assert.Equal((RpcStatusCode.DeadlineExceeded, false), (fault.Status, fault.MayHaveExecuted));
     }
 
     [Theory(Timeout = 60_000)]
@@ -105,27 +118,6 @@ public sealed class CallerScopeTests
         }
 
         Assert.Equal(Enumerable.Repeat(expected, expected is null ? 0 : calls.Length), _seen);
-    }
-
-    [Fact(Timeout = 60_000)]
-    public async Task ScopedFilter_BehindAFilterThatPreparesItsScope_IsCreatedAfterThat()
-    {
-        var started = new TaskCompletionSource();
-        await using var server = await StartServerAsync();
-        await using var host = await StartClientAsync(server, name: null, client => client
-            .AddFilter(WaitFor(async call =>
-            {
-                await started.Task;
-                call.Services!.GetRequiredService<Session>().User = "bob";
-            }))
-            .AddFilter<EagerFilter>());
-        await using var scope = SignIn(host, "ann");
-
-        var call = scope.ServiceProvider.GetRequiredService<IWork>().UnaryAsync(Token);
-        started.SetResult();
-
-        await call;
-        Assert.Equal(["bob"], _seen);
     }
 
     [Fact(Timeout = 60_000)]
@@ -215,17 +207,6 @@ public sealed class CallerScopeTests
         public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
         {
             context.RequestMetadata.Add("authorization", $"Bearer {session.User}");
-            return next(context);
-        }
-    }
-
-    public sealed class EagerFilter(Session session) : IRpcFilter
-    {
-        private readonly string _user = session.User;
-
-        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
-        {
-            context.RequestMetadata.Add("authorization", _user);
             return next(context);
         }
     }

@@ -56,8 +56,8 @@ internal static class Callers
         {
             return await (door switch
             {
-                Door.Contract => CallAsync(deployment.Front.Services.GetRequiredService<IContract>(), call),
-                Door.Grpc => CallAsync(deployment.Front.Services.GetRequiredService<Probe.ProbeClient>(), call),
+                Door.Contract => CallAsync(deployment.FrontScope.GetRequiredService<IContract>(), call),
+                Door.Grpc => CallAsync(deployment.FrontScope.GetRequiredService<Probe.ProbeClient>(), call),
                 Door.Gateway => CallAsync(new Probe.ProbeClient(ChooseChannel(deployment.Front, call)), call),
                 Door.GrpcWeb => CallAsync(new Probe.ProbeClient(deployment.Front.GrpcWeb), call),
                 _ => CallAsync(door == Door.HttpLocal ? deployment.Worker.Http : deployment.Front.Http, call),

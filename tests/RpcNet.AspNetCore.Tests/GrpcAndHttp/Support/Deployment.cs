@@ -88,6 +88,9 @@ internal sealed class Deployment : IAsyncDisposable
         return worker;
     }
 
+    /// <summary>The services of the front end's current request, or else its root.</summary>
+    public IServiceProvider FrontScope => new Microsoft.AspNetCore.Http.HttpContextAccessor().HttpContext?.RequestServices ?? Front.Services;
+
     public void Kill(Site site) => _seed.Network.Kill((InMemoryTransport)site.Services.GetRequiredService<ITransport>());
 
     public T Own<T>(T disposable)

@@ -17,11 +17,10 @@ public sealed class ArgumentTests : TargetTests
             await Task.Yield();
             await next(call);
         },
-        ["reads"] = static async (call, next) =>
+        ["reads"] = static (call, next) =>
         {
             _ = (call.Request as Batch)?.Rows.Count();
-            await Task.Yield();
-            await next(call);
+            return next(call);
         },
         ["replaces"] = static (call, next) =>
         {

@@ -38,35 +38,6 @@ public sealed class ClientOptionTests : TargetTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task UseScopeContext_OnAQueue_GivesCallsTheHandlersDeadline(TargetKind kind)
-    {
-        await using var d = await Deployment.StartAsync(1);
-        var relay = d.Add("relay");
-        relay.After = builder => builder.Services.AddRpcClient<IJobs>(d.Target(kind), "next")
-            .Configure(static o => o.ForwardMetadata("tenant").UseScopeContext = true);
-        await d.StartAsync(relay);
-        var queued = new TaskCompletionSource<IJobs>();
-        var work = d.Cluster.RunAsync(async () => await (await queued.Task).RunAsync(new Job()));
-        TimeSpan? inherited = null;
-        d.OnJob = (worker, _, _) =>
-        {
-            if (worker != relay)
-            {
-                return Task.FromResult(inherited = Context.RemainingTime);
-            }
-
-            queued.SetResult(Context.Services!.GetRequiredKeyedService<IJobs>("next"));
-            return work;
-        };
-        var client = d.Channel(TargetKind.Address, role: "relay").CreateClient<IJobs>();
-
-        await d.RunAsync(() => client.WithTimeout(TimeSpan.FromMinutes(1)).RunAsync(new Job()));
-
-        Assert.NotNull(inherited);
-    }
-
-    [Theory]
-    [MemberData(nameof(All))]
     public async Task Connections_Three_ShareTheFirstBurst(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);

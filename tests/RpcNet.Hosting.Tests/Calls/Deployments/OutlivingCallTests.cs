@@ -5,7 +5,7 @@ using RpcNet.Hosting.Tests.Calls.Support;
 
 namespace RpcNet.Hosting.Tests.Calls.Deployments;
 
-/// <summary>A handler starts a job for Ann, and returns. Filters that run after that must not turn it into the site's job.</summary>
+/// <summary>A handler starts a job for Ann, and returns. Nothing that happens after that may turn it into the site's job.</summary>
 public sealed class OutlivingCallTests : IAsyncDisposable
 {
     private const string Header = "user";
@@ -15,17 +15,14 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     private static readonly JobKind[] Kinds = Enum.GetValues<JobKind>();
 
     private readonly ConcurrentQueue<(int InMetadata, int InArguments)> _runs = [];
-    private readonly ConcurrentQueue<string?> _nonces = [];
     private Deployment _d = null!;
     private Replica _site = null!;
-    private bool _hasFirstAttemptExpired;
+    private bool _rejectsAnnsRetry;
 
     /// <summary>How a filter learns the user.</summary>
     public enum Way { ScopedClass, ScopedService, AccessorClass, AccessorService, HttpHandler }
 
     public static TheoryData<Way> Ways => new(Enum.GetValues<Way>());
-
-    public static MatrixTheoryData<Way, bool> Expiries => new(Enum.GetValues<Way>(), [false, true]);
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -52,35 +49,8 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Expiries))]
-    public async Task Retry_WithTheEarlierArguments_HasTheirMetadataUntilItIsRejected(Way way, bool hasExpired)
-    {
-        var signer = new RpcInlineFilter(static (call, next) =>
-        {
-            call.RequestMetadata.Add("nonce", $"{((Job)call.Request!).Id}");
-            return next(call);
-        });
-        var attempts = 0;
-        var counter = new RpcInlineFilter((call, next) =>
-        {
-            call.RequestMetadata.Add("attempt", $"/{++attempts}");
-            return next(call);
-        });
-        await StartAsync(2, TargetKind.Cluster, client =>
-        {
-            AddStamp(client.AddFilter(counter), way);
-            client.AddFilter(signer);
-        });
-        FailFirstRun();
-        _hasFirstAttemptExpired = hasExpired;
-
-        Assert.Equal(["Ok"], await RunAsAnnAsync([JobKind.Read]));
-        Assert.Equal([$"{Ann}/1", $"{Ann}/{(hasExpired ? attempts : 1)}"], _nonces);
-    }
-
-    [Theory]
     [MemberData(nameof(Ways))]
-    public async Task Resume_OfAJobWhoseFilterStampsItsArguments_DoesNotSendTheSitesStamp(Way way)
+    public async Task Resume_OfAJobWhoseFilterStampsItsArguments_SendsTheFirstStamp(Way way)
     {
         await StartAsync(2, TargetKind.Cluster, client => AddStamp(client, way));
         var running = RunAsAnnAsync([JobKind.Resumable], advances: false);
@@ -88,60 +58,16 @@ public sealed class OutlivingCallTests : IAsyncDisposable
 
         await _d.Cluster.KillAsync(_d.Runs.Single().Worker);
 
-        Assert.Equal([nameof(ObjectDisposedException)], await _d.FinishAsync(running));
-        Assert.Equal([(Ann, Ann)], _runs);
-    }
-
-    [Theory]
-    [InlineData(JobKind.Read, true)]
-    [InlineData(JobKind.Read, false)]
-    [InlineData(JobKind.Resumable, true)]
-    [InlineData(JobKind.Resumable, false)]
-    public async Task Filter_BesideOneThatNeedsTheCaller_StillCountsAtEachAttempt(JobKind kind, bool isOuter)
-    {
-        var attempts = 0;
-        var counter = new RpcInlineFilter((call, next) =>
-        {
-            call.RequestMetadata.Add("nonce", $"{++attempts}");
-            SetId(call, attempts);
-            return next(call);
-        });
-        await StartAsync(2, TargetKind.Cluster, client => _ = isOuter
-            ? client.AddFilter(counter).AddFilter<UserHeader>()
-            : client.AddFilter<UserHeader>().AddFilter(counter));
-        var running = RunAsAnnAsync([kind], advances: false);
-        await _d.AdvanceAsync(0.5);
-
-        await _d.Cluster.KillAsync(_d.Runs.Single().Worker);
-
         Assert.Equal(["Ok"], await _d.FinishAsync(running));
-        Assert.Equal([(Ann, 1), (Ann, attempts)], _runs);
-        Assert.Equal(["1", $"{attempts}"], _nonces);
-    }
-
-    [Fact]
-    public async Task Filter_ThatCallsNextAgain_AddsMetadataBesideTheKeptUser()
-    {
-        var login = new RpcInlineFilter(static async (call, next) =>
-        {
-            await Assert.ThrowsAsync<RpcFaultException>(async () => await next(call));
-            call.RequestMetadata.Add("nonce", "login");
-            await next(call);
-        });
-        await StartAsync(1, TargetKind.Address, client => client.AddFilter(login).AddFilter<UserHeader>());
-        FailFirstRun();
-
-        Assert.Equal(["Ok"], await RunAsAnnAsync([JobKind.Write]));
-        Assert.Equal([Ann, Ann], _runs.Select(static run => run.InMetadata));
-        Assert.Equal([null, "login"], _nonces);
+        Assert.Equal([(Ann, Ann), (Ann, Ann)], _runs);
     }
 
     [Theory]
     [InlineData(TargetKind.Cluster)]
     [InlineData(TargetKind.Name)]
-    public async Task FiltersTimeout_DoesNotEndTheWaitForAFirstServer(TargetKind target)
+    public async Task Job_ThatWaitsForAFirstServer_HasItsUser(TargetKind target)
     {
-        await StartAsync(0, target, client => AddStamp(client.AddFilter(new RpcInlineFilter(LimitAsync)), Way.ScopedClass));
+        await StartAsync(0, target, client => AddStamp(client, Way.AccessorClass));
         var running = RunAsAnnAsync(Kinds, advances: false, waitsForReady: true);
         await _d.AdvanceAsync(5);
 
@@ -149,9 +75,33 @@ public sealed class OutlivingCallTests : IAsyncDisposable
 
         Assert.Equal(["Ok"], (await _d.FinishAsync(running)).Distinct());
         Assert.Equal(Kinds.Select(static _ => (Ann, Ann)), _runs);
+    }
 
-        async ValueTask LimitAsync(RpcCallContext call, RpcFilterDelegate next) =>
-            await next(call).AsTask().WaitAsync(TimeSpan.FromSeconds(2), _d.Cluster.Time);
+    /// <summary>The delegate reads the request through a closure, where RpcNet can't see it.</summary>
+    [Theory]
+    [InlineData("retry", "Ok", 2)]
+    [InlineData("filter's retry", "Ok", 2)]
+    [InlineData("rejected retry", "Unauthenticated", 1)]
+    public async Task Token_AfterTheRequestHasEnded_IsNeverTheSites(string cause, string outcome, int runs)
+    {
+        await StartAsync(2, TargetKind.Cluster, client =>
+        {
+            client.AddBearerToken(static (_, _) => new($"{new RpcContextAccessor().Context?.Request ?? Site}"));
+            client.AddFilter(new RpcInlineFilter(async (call, next) =>
+            {
+                if (cause == "filter's retry")
+                {
+                    await Assert.ThrowsAsync<RpcFaultException>(async () => await next(call));
+                }
+
+                await next(call);
+            }));
+        });
+        FailFirstRun();
+        _rejectsAnnsRetry = cause == "rejected retry";
+
+        Assert.Equal([outcome], await RunAsAnnAsync([cause == "filter's retry" ? JobKind.Write : JobKind.Read]));
+        Assert.Equal(Enumerable.Repeat(Ann, runs), _runs.Select(static run => run.InMetadata));
     }
 
     public ValueTask DisposeAsync() => _d.DisposeAsync();
@@ -217,9 +167,8 @@ public sealed class OutlivingCallTests : IAsyncDisposable
         _d.OnJob = (_, job, _) =>
         {
             var metadata = new RpcContextAccessor().Context!.RequestMetadata;
-            if (metadata[Header] is { } user)
+            if ((metadata[Header] ?? metadata["authorization"]?["Bearer ".Length..]) is { } user)
             {
-                _nonces.Enqueue(metadata["attempt"] is { } attempt ? metadata["nonce"] + attempt : metadata["nonce"]);
                 _runs.Enqueue((int.Parse(user), job.Id));
             }
 
@@ -246,8 +195,8 @@ public sealed class OutlivingCallTests : IAsyncDisposable
                 builder.Configuration["RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/*:MaxCalls"] = "1";
             }
 
-            builder.Services.AddRpcNet().AddFilter((call, next) => _hasFirstAttemptExpired && !_runs.IsEmpty && call.RequestMetadata["attempt"] == "/1"
-                ? throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The header is too old.")
+            builder.Services.AddRpcNet().AddFilter((call, next) => _rejectsAnnsRetry && !_runs.IsEmpty && call.RequestMetadata["authorization"] == $"Bearer {Ann}"
+                ? throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The token is too old.")
                 : next(call));
             builder.Services.AddRpcNet().AddFilter((call, next) => deniesAnn && call.RequestMetadata[Header] == $"{Ann}"
                 ? throw new RpcFaultException(RpcStatusCode.PermissionDenied, "Ann may not run jobs.")
@@ -282,15 +231,6 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     private sealed class SessionStamp(Session session) : IRpcFilter
     {
         public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) => StampAsync(context, next, session.User);
-    }
-
-    private sealed class UserHeader(IRpcContextAccessor accessor) : IRpcFilter
-    {
-        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
-        {
-            context.RequestMetadata.Add(Header, $"{accessor.Context?.Request ?? Site}");
-            return next(context);
-        }
     }
 
     private sealed class UserDirectory(HttpClient http)

@@ -8,39 +8,11 @@ public sealed class Batch
     public IEnumerable<string> Rows { get; set; } = [];
 
     public string? Stamp { get; set; }
-
-    public List<Cursor> Parts { get; set; } = [];
-
-    public Dictionary<string, string> Headers { get; set; } = [];
-
-    public Dictionary<string, Cursor> Named { get; set; } = [];
-
-    public HashSet<Cursor> Set { get; set; } = [];
-
-    public System.Collections.Immutable.ImmutableArray<Cursor> Fixed { get; set; } = [];
-
-    public Cursor? Main { get; set; }
-
-    public byte[] Data { get; set; } = [];
-
-    public List<DateTime> Times { get; set; } = [];
-
-    public ConcurrentDictionary<string, Cursor>? Concurrent { get; set; }
-
-    [System.Runtime.Serialization.IgnoreDataMember]
-    public string? Local { get; set; }
-
-    /// <summary>Its default value throws when it's counted.</summary>
-    [System.Runtime.Serialization.IgnoreDataMember]
-    public System.Collections.Immutable.ImmutableArray<int> Unset { get; set; }
 }
 
 public sealed class Cursor
 {
     public int Position { get; set; }
-
-    [System.Runtime.Serialization.IgnoreDataMember]
-    public int RowId { get; set; }
 }
 
 /// <summary>Each method answers with the rows that it has got.</summary>

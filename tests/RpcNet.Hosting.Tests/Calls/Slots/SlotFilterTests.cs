@@ -6,7 +6,7 @@ using RpcNet.Hosting.Tests.Calls.Support;
 
 namespace RpcNet.Hosting.Tests.Calls.Slots;
 
-/// <summary>To a client's filters, the wait for a slot is part of one attempt.</summary>
+/// <summary>To a client's filters, the wait for a slot is part of the call.</summary>
 [Tier(Tier.CI)]
 public sealed class SlotFilterTests : TargetTests
 {
@@ -55,12 +55,12 @@ public sealed class SlotFilterTests : TargetTests
     }
 
     [Fact]
-    public async Task Filter_ThatStopsWaiting_EndsTheCallAndItsWait()
+    public async Task Filter_ThatCancelsItsNext_EndsTheWait()
     {
         await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
         var client = d.Client(TargetKind.Cluster, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
         {
-            await Task.WhenAny(next(call).AsTask(), Task.Delay(TimeSpan.FromMilliseconds(100), d.Cluster.Time));
+            await GiveUpAsync(d, call, next);
             call.Response = "fallback";
         })));
         var busy = await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 2000));
@@ -77,7 +77,7 @@ public sealed class SlotFilterTests : TargetTests
         await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
         var client = d.Client(TargetKind.Cluster, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
         {
-            await Task.WhenAny(next(call).AsTask(), Task.Delay(TimeSpan.FromMilliseconds(100), d.Cluster.Time));
+            await GiveUpAsync(d, call, next);
             await next(call);
         })));
         await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 2000));
@@ -152,10 +152,8 @@ public sealed class SlotFilterTests : TargetTests
         Assert.DoesNotContain("Unavailable", _seen);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Token_ThatExpiresDuringTheWait_IsRenewed(bool isBuiltIn)
+    [Fact]
+    public async Task Token_ThatExpiresDuringTheWait_IsRenewed()
     {
         var valid = "first";
         var refusals = 0;
@@ -164,13 +162,7 @@ public sealed class SlotFilterTests : TargetTests
             SlotTests.Limit(1)(worker);
             worker.After += builder => builder.Services.Configure<RpcNetOptions>(o => o.Server.CallerKey = Authenticate);
         });
-        var client = d.Client(TargetKind.Cluster, o => _ = isBuiltIn
-            ? o.AddBearerToken((_, _) => new(valid))
-            : o.AddFilter(new RpcInlineFilter((call, next) =>
-            {
-                call.RequestMetadata.Add("authorization", $"Bearer {valid}");
-                return next(call);
-            })));
+        var client = d.Client(TargetKind.Cluster, o => o.AddBearerToken((_, _) => new(valid)));
         await d.BeginAsync(client, new Job(Milliseconds: 2000));
         var waiting = d.Cluster.RunAsync(() => Task.WhenAll(JobKinds.Select(k => client.RunAsync(new Job(k, 200)))));
         await d.AdvanceAsync(0.5);
@@ -178,7 +170,7 @@ public sealed class SlotFilterTests : TargetTests
         valid = "second";
 
         await d.FinishAsync(waiting);
-        Assert.Equal(isBuiltIn ? 0 : JobKinds.Length, refusals);
+        Assert.Equal(JobKinds.Length, refusals);
 
         string? Authenticate(RpcCallContext call)
         {
@@ -190,6 +182,12 @@ public sealed class SlotFilterTests : TargetTests
             Interlocked.Increment(ref refusals);
             throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The token has expired.");
         }
+    }
+
+    private static async Task GiveUpAsync(Deployment d, RpcCallContext call, RpcFilterDelegate next)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(100), d.Cluster.Time);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await next(call.WithCancellation(timeout.Token)));
     }
 
     private void Observe(RpcClientOptions options) => options.AddFilter(new RpcInlineFilter(async (call, next) =>

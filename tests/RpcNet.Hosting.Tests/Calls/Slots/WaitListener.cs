@@ -25,6 +25,8 @@ internal sealed class WaitListener : IDisposable
 
     public int OpenWaits => _spans.Count(static s => s is { DisplayName: "rpcnet.wait", IsStopped: false });
 
+    public List<Activity> ListSpans(string method) => [.. _spans.Where(s => s.DisplayName == method)];
+
     public double TotalSeconds => Read("rpcnet.call.wait.duration").Sum(static p => p.GetHistogramSum());
 
     /// <summary>Returns the sum on which the documentation says to scale workers.</summary>
@@ -42,8 +44,8 @@ internal sealed class WaitListener : IDisposable
         Assert.Equal(waits.Sum(static s => s.Duration.TotalSeconds), points.Sum(static p => p.GetHistogramSum()), tolerance: 0.001);
         foreach (var wait in waits)
         {
-            Assert.Equal($"{Side(wait)}", $"{wait.Parent?.Kind}", ignoreCase: true);
-            Assert.Equal(wait.GetTagItem("rpc.method"), wait.Parent?.DisplayName);
+            var parent = Assert.Single(_spans, s => s.SpanId == wait.ParentSpanId);
+            Assert.Equal(wait.GetTagItem("rpc.method"), parent.DisplayName);
             Assert.DoesNotContain(_spans, s => s.ParentSpanId == wait.SpanId);
         }
 

@@ -67,6 +67,44 @@ public sealed class WaitTelemetryTests : IDisposable
     }
 
     [Fact]
+    public async Task Ticket_OfEachKindOfCall_LeavesNoSpanAndThrowsNothing()
+    {
+        await using var d = await Deployment.StartAsync(2, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster);
+        var thrown = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        await d.RepeatAsync(4, _ => client.RunAsync(new Job(JobKind.Converse, 1000)));
+        AppDomain.CurrentDomain.FirstChanceException += Note;
+        try
+        {
+            await d.RunAsync(() => Task.WhenAll(
+            [
+                .. Enum.GetValues<JobKind>().SelectMany(kind => Enumerable.Range(0, 3).Select(_ => client.RunAsync(new Job(kind, 1000)))),
+                client.WriteAsync(new Job(), new byte[100_000]).AsTask(),
+            ]));
+        }
+        finally
+        {
+            AppDomain.CurrentDomain.FirstChanceException -= Note;
+        }
+
+        var spans = RpcContracts.Get<IJobs>().Methods.SelectMany(method => _listener.ListSpans(method.FullName)).ToLookup(static s => s.Kind);
+        Assert.Empty(thrown);
+        Assert.NotEmpty(_listener.GetWaits());
+        Assert.Equal(d.Runs.Count, spans[System.Diagnostics.ActivityKind.Server].Count());
+        Assert.Equal(
+            spans[System.Diagnostics.ActivityKind.Client].Select(static s => $"{s.SpanId}").Order(),
+            spans[System.Diagnostics.ActivityKind.Server].Select(static s => $"{s.ParentSpanId}").Order());
+
+        void Note(object? sender, System.Runtime.ExceptionServices.FirstChanceExceptionEventArgs e)
+        {
+            if (e.Exception is RpcFaultException { Status: RpcStatusCode.ResourceExhausted })
+            {
+                thrown.Enqueue(e.Exception.Message);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Waits_AtTheClientAndThenAtTheServer_AddUpToTheTimeBeforeTheJob()
     {
         await using var farm = await Farm.StartAsync(new(TargetKind.Address, Workers: 1, Slots: 1));

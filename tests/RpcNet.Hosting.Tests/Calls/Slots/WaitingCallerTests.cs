@@ -55,8 +55,7 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(TargetKind.Address, Source.ScopedFilter)]
-    [InlineData(TargetKind.Cluster, Source.ScopedFilter)]
+    [InlineData(TargetKind.Address, Source.TokenFromHttpClient)]
     [InlineData(TargetKind.Cluster, Source.BearerToken)]
     public async Task Token_ThatAFilterRejectsAfterTheWait_IsRenewedOnlyInItsScope(TargetKind target, Source source)
     {
@@ -71,15 +70,12 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("site token", Check.Filter)]
-    [InlineData("typed client", Check.Filter)]
-    [InlineData("typed client's interface", Check.Filter)]
-    [InlineData("site signature", Check.Filter)]
-    [InlineData("slow signature", Check.Filter)]
-    [InlineData("site token", Check.Authenticator)]
-    public async Task Credentials_ThatNeedNoScope_AreRenewedAfterItHasEnded(string client, Check check)
+    [InlineData("site token")]
+    [InlineData("typed client")]
+    [InlineData("typed client's interface")]
+    public async Task SiteToken_WhoseUserServersCheck_IsRenewedAfterItsScopeHasEnded(string client)
     {
-        await StartAsync(TargetKind.Cluster, check);
+        await StartAsync(TargetKind.Cluster, Check.Authenticator);
         var jobs = BeginJobs(client, Fate.Ends);
         await _d.AdvanceAsync(1);
 
@@ -110,9 +106,9 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     [Theory]
     [InlineData(Fate.Stays)]
     [InlineData(Fate.Ends)]
-    public async Task SiteToken_ThatNobodyRejects_IsFreshWhenItsJobStarts(Fate fate)
+    public async Task SiteToken_ThatHasExpired_IsFreshWhenItsJobStarts(Fate fate)
     {
-        await StartAsync(TargetKind.Cluster, Check.Nobody);
+        await StartAsync(TargetKind.Cluster, Check.Authenticator);
         _d.OnJob = (_, _, _) => Read(Context).Expires > _d.Cluster.Time.GetUtcNow() ? Task.CompletedTask : throw new TimeoutException();
 
         Assert.Equal([RpcStatusCode.Ok], (await _d.FinishAsync(BeginJobs("site token", fate))).Distinct());
@@ -213,7 +209,9 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
         });
         _d.OnJob = (_, job, _) =>
         {
-            _runs.Enqueue((job.Id, check == Check.Authenticator ? Context.User.Identity?.Name : Read(Context).User));
+            // A handler may pass its token on, so the token must name the user too.
+            var ofToken = Read(Context).User;
+            _runs.Enqueue((job.Id, check != Check.Authenticator || Context.User.Identity?.Name == ofToken ? ofToken : "mixed"));
             return Task.CompletedTask;
         };
         _site = _d.Add("site");
@@ -239,21 +237,6 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
         AddLogin<ILogin>("typed client's interface");
         AddLogin<IUserLogin>($"{Source.TokenFromHttpClient}");
         AddSigner($"{Source.ScopedFilter}", call => UserOf(call.Services!));
-        AddSigner("site signature", _ => "site");
-
-        // The first renewal takes longer than its slot stays free.
-        var hasBeenSlow = false;
-        var began = _d.Cluster.Time.GetUtcNow();
-        services.AddRpcClient<IJobs>(target, "slow signature").AddFilter(new RpcInlineFilter(async (call, next) =>
-        {
-            if (_d.Cluster.Time.GetUtcNow() > began.AddSeconds(4) && !Interlocked.Exchange(ref hasBeenSlow, true))
-            {
-                await Task.Delay(TimeSpan.FromSeconds(1.2), _d.Cluster.Time);
-            }
-
-            call.RequestMetadata.Add(Header, Sign("site"));
-            await next(call);
-        }));
 
         static string UserOf(IServiceProvider scope) => scope.GetRequiredService<Session>().User;
 

@@ -6,6 +6,10 @@ public interface IShop
 {
     Task<string> AskAsync(string question = "", CancellationToken cancellationToken = default);
 
+    /// <summary>As <see cref="AskAsync"/>, but it's retried if it fails with Unavailable.</summary>
+    [RpcMethod(Idempotent = true)]
+    Task<string> LookUpAsync(string question = "", CancellationToken cancellationToken = default);
+
     Task<string> PlaceAsync(Order order, CancellationToken cancellationToken = default);
 
     Task<IEnumerable<string>> ListAsync(CancellationToken cancellationToken = default);

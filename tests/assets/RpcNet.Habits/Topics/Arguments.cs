@@ -91,7 +91,7 @@ internal static class Arguments
         var shop = await stage.ConnectAsync(new ServerPlan(), async (call, next) =>
         {
             await gate.PassAsync();
-            await AddKeyAsync(call, next);
+            await next();
         });
         List<string> batch = ["tea", "rice"];
         var call = shop.PlaceAsync(new Order { Items = batch });
@@ -114,6 +114,24 @@ internal static class Arguments
         var call = shop.PlaceAsync(order);
         gate.Open();
         return await call == order.Key ? "same key" : "different keys";
+    }
+
+    [Habit("1 key")]
+    public static async Task<string> FilterKeysOrderThatIsSentTwiceAtOnce(Stage stage)
+    {
+        using var turn = new SemaphoreSlim(0);
+        var server = await stage.ServeAsync(new() { Place = async (order, _) => order.Key ?? $"none {Guid.NewGuid()}" });
+        var shop = await stage.ConnectAsync(server, async (call, next) =>
+        {
+            await turn.WaitAsync();
+            var sending = AddKeyAsync(call, next);
+            turn.Release();
+            await sending;
+        });
+        var order = new Order();
+        var calls = Task.WhenAll(shop.PlaceAsync(order), shop.PlaceAsync(order));
+        turn.Release();
+        return $"{(await calls).Distinct().Count()} key";
     }
 
     private static Task AddKeyAsync(Call call, Func<Task> next)

@@ -18,17 +18,6 @@ internal static class BackgroundWork
         return await site.VisitAsync("admin");
     }
 
-    [Habit("admin")]
-    public static async Task<string> OptionGivesQueueContextOfRequest(RpcNetStage stage)
-    {
-        var server = await stage.ServeAsync(ServerPlan.Echoing(Tenant.Header));
-        var site = await stage.StartSiteAsync(
-            services => stage.AddClient(WorkQueue.AddTo(services), server, SendsTenant),
-            (IShop shop, WorkQueue queue) => queue.RunAsync(() => shop.AskAsync()),
-            "RpcNet:Clients:IShop:UseScopeContext=true");
-        return await site.VisitAsync("admin");
-    }
-
     [Habit("ann")]
     public static async Task<string> TaskKeepsTenantAfterRequest(Stage stage)
     {

@@ -20,6 +20,13 @@ internal static class Forwarding
         return await site.VisitAsync("ann", "bob");
     }
 
+    [Habit("ann, bob")]
+    public static async Task<string> QueueForwardsUserOfRequest(RpcNetStage stage)
+    {
+        var site = await StartAsync(stage, (IJobs jobs, WorkQueue queue) => queue.RunAsync(() => jobs.RunAsync("")));
+        return await site.VisitAsync("ann", "bob");
+    }
+
     /// <summary>Ann's request waits for an event, and Bob's request raises it.</summary>
     [Habit("ann")]
     public static async Task<string> EventForwardsUserOfSubscriber(RpcNetStage stage)
@@ -44,7 +51,7 @@ internal static class Forwarding
         return forwarded;
     }
 
-    [Habit("ann, none, none; 1 warning")]
+    [Habit("none, none; 1 warning")]
     public static async Task<string> KeptScopeForwardsNoStranger(RpcNetStage stage)
     {
         IServiceScope? kept = null;
@@ -53,7 +60,8 @@ internal static class Forwarding
             kept ??= scopes.CreateScope();
             return kept.ServiceProvider.GetRequiredService<IJobs>().RunAsync("");
         });
-        var users = await site.VisitAsync("ann", "bob", "cy");
+        await site.VisitAsync("ann");
+        var users = await site.VisitAsync("bob", "cy");
         kept?.Dispose();
         var warnings = stage.Logs.Count(entry => entry.Level == LogLevel.Warning && entry.Message.Contains("WithUser"));
         return $"{users}; {warnings} warning";
@@ -66,7 +74,7 @@ internal static class Forwarding
         return await stage.StartSiteAsync(
             services =>
             {
-                RpcNetStage.Join(services, worker);
+                RpcNetStage.Join(WorkQueue.AddTo(services), worker);
                 services.AddRpcClient<IJobs>(RpcNetStage.Workers).ForwardUser();
             },
             endpoint);

@@ -167,6 +167,18 @@ internal static class Interceptors
         return $"{slow}, {await shop.AskAsync("next")}";
     }
 
+    [Habit("DataLoss; 1 warning")]
+    public static async Task<string> LoggingFilterSeesStreamFail(RpcNetStage stage)
+    {
+        var server = await stage.ServeAsync(new ServerPlan
+        {
+            Watch = _ => AsyncEnumerable.Range(0, 4).Select(row => row < 3 ? "tea" : throw stage.CreateFault(RpcStatusCode.DataLoss)),
+        });
+        var host = await stage.StartAsync(services => services.AddRpcClient<IShop>(server.Address).AddFilter<Filters.RpcLoggingFilter>());
+        var outcome = await host.Services.GetRequiredService<IShop>().WatchAsync().JoinAsync().OutcomeAsync();
+        return $"{outcome}; {stage.Logs.Count(entry => entry.Level == LogLevel.Warning && entry.Message.Contains(outcome))} warning";
+    }
+
     private static async Task<string> FallBackAsync(Stage stage, string host)
     {
         var server = await stage.ServeAsync(new());

@@ -31,7 +31,7 @@ internal static class Waiting
 
     /// <summary>A server's filter sees a call only when the call has its slot.</summary>
     [Habit("20 done")]
-    public static async Task<string> SignedJobsPassFiltersOfWorkers(RpcNetStage stage)
+    public static async Task<string> RenewedTokensPassFiltersOfWorkers(RpcNetStage stage)
     {
         var now = 0;
         var running = new ConcurrentQueue<Gate>();
@@ -40,7 +40,7 @@ internal static class Waiting
         var host = await stage.StartAsync(services =>
         {
             RpcNetStage.Join(services, seed);
-            services.AddRpcClient<IJobs>(RpcNetStage.Workers).AddFilter(new Signer("expires", () => $"{now + 30}"));
+            services.AddRpcClient<IJobs>(RpcNetStage.Workers).AddBearerToken(async (_, _) => $"{now + 30}");
         });
         var calls = StartTwentyJobs(host);
         while (calls.Count(call => !call.IsCompleted) is > 0 and var unfinished)
@@ -68,7 +68,7 @@ internal static class Waiting
 
         ValueTask CheckAsync(RpcCallContext call, RpcFilterDelegate next)
         {
-            if (now >= int.Parse(call.RequestMetadata["expires"]!))
+            if (now >= int.Parse(call.RequestMetadata["authorization"]!["Bearer ".Length..]))
             {
                 throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The signature has expired.");
             }

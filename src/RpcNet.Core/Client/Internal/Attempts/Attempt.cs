@@ -17,11 +17,11 @@ internal readonly record struct Attempt(
     /// <inheritdoc cref="CallSetup.Slot"/>
     public SlotRequest? Slot { get; init; }
 
-    /// <inheritdoc cref="CallSetup.Filters"/>
-    public FilterRun? Filters { get; init; }
+    /// <inheritdoc cref="CallSetup.Caller"/>
+    public CallerTerms? Caller { get; init; }
 
-    /// <inheritdoc cref="CallSetup.Credentials"/>
-    public AttemptCredentials? Credentials { get; init; }
+    /// <summary>The call's metadata with a renewed token; null for the call's own.</summary>
+    public RpcMetadata? Metadata { get; init; }
 
     public ISubchannel Subchannel => Lease!.Subchannel;
 

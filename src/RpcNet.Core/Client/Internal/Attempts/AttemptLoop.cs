@@ -2,6 +2,9 @@ using RpcNet.Balancing;
 
 namespace RpcNet.Client.Internal;
 
+/// <summary>Sends one attempt of a call.</summary>
+internal delegate ValueTask<AttemptResult<T>> SendAttempt<T>(Attempt attempt);
+
 /// <summary>How a run of the <see cref="AttemptLoop"/> has ended, with the metadata of the attempt that counts.</summary>
 internal readonly record struct RunOutcome<T>(T Result, RpcFaultException? Fault, ReceivedMetadata? Received)
 {
@@ -38,33 +41,31 @@ internal sealed class AttemptLoop(ClientCall call)
     /// <param name="send">Sends an attempt. If it opens a response stream, the stream disposes the attempt later.</param>
     /// <param name="attempt">What the picker has offered, which may be nothing. The loop takes it over.</param>
     /// <param name="isReady">Whether that attempt can be sent at once.</param>
-    /// <param name="fault">That attempt's fault, if it has failed already.</param>
+    /// <param name="setback">What has become of that attempt, if it was sent already.</param>
     /// <param name="onSending">Learns the server of each attempt.</param>
     public async ValueTask<RunOutcome<T>> RunAsync<T>(
-        Func<Attempt, ValueTask<T>> send,
+        SendAttempt<T> send,
         Attempt attempt,
         bool isReady = false,
-        RpcFaultException? fault = null,
+        Setback? setback = null,
         Action<RpcEndpoint>? onSending = null)
     {
-        var sender = new AttemptSender<T>(call, send);
         var slots = new SlotWait(call, _gate);
         var hasFailed = false;
         call.Tracker.OnRunStarted(isMeasured: call.Span is not null);
         try
         {
-            var step = fault is not null ? OnFault(attempt, fault, slots)
+            var step = setback is { } first ? OnSetback(attempt, first, slots)
                 : isReady ? new Step(StepKind.Send, "it's the first attempt")
                 : Decide(attempt, hasWaitedForIt: false);
-            while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
+            while (step.Kind != StepKind.Fail)
             {
                 call.Tracker.OnStep(call, step);
                 if (step.Kind == StepKind.WaitForSlot)
                 {
                     attempt.Dispose();
                     attempt = default;
-                    var waiting = slots.EnterAsync(Failover, step);
-                    await call.WaitAsync(sender.UnlessEnded(waiting), limit: null).ConfigureAwait(false);
+                    await call.WaitAsync(slots.EnterAsync(Failover, step), limit: null).ConfigureAwait(false);
                     var turn = slots.TakeTurn(Failover, out attempt);
                     step = OnTurn(turn, attempt.Exists);
                     continue;
@@ -73,16 +74,15 @@ internal sealed class AttemptLoop(ClientCall call)
                 slots.LeaveIfOutOfLine(_failover);
                 if (step.Kind is not (StepKind.Send or StepKind.SendIfConnected))
                 {
-                    sender.StartFilters();
                     var awaited = FindAwaited(step, attempt) ?? Task.CompletedTask;
-                    await call.WaitAsync(sender.UnlessEnded(awaited), step.Duration).ConfigureAwait(false);
+                    await call.WaitAsync(awaited, step.Duration).ConfigureAwait(false);
                     if (step.Kind is not (StepKind.WaitForCandidate or StepKind.WaitForAnswer))
                     {
                         // Cleared first, because picking can throw.
                         attempt.Dispose();
                         attempt = default;
                         attempt = step.Kind == StepKind.WaitInLine
-                            ? await call.Line!.WaitAsync(call, HasServers, sender.Paused).ConfigureAwait(false)
+                            ? await call.Line!.WaitAsync(call, HasServers).ConfigureAwait(false)
                             : Pick();
                     }
 
@@ -90,6 +90,7 @@ internal sealed class AttemptLoop(ClientCall call)
                     continue;
                 }
 
+                Setback next;
                 try
                 {
                     if (step.Kind == StepKind.SendIfConnected)
@@ -100,36 +101,29 @@ internal sealed class AttemptLoop(ClientCall call)
 
                     call.Tracker.OnSending(step.Slot);
                     onSending?.Invoke(attempt.Endpoint);
-                    attempt = sender.Begin(attempt with { Slot = step.Slot });
-                    var result = await sender.SendAsync(attempt).ConfigureAwait(false);
-                    var outcome = new RunOutcome<T>(result, Fault: null, attempt.Received) { Attempt = attempt };
-                    _channel.Recorder.OnAnswer(call, attempt);
-                    slots.OnAnswer(attempt.Endpoint);
-                    attempt = call.HasResponseStream ? default : attempt;
-                    return outcome;
+                    attempt = call.Begin(attempt with { Slot = step.Slot });
+                    var result = await AttemptCredentials.SendAsync(call, attempt, send).ConfigureAwait(false);
+                    if (result.Ticket is null)
+                    {
+                        var outcome = new RunOutcome<T>(result.Value, Fault: null, attempt.Received) { Attempt = attempt };
+                        _channel.Recorder.OnAnswer(call, attempt);
+                        slots.OnAnswer(attempt.Endpoint);
+                        attempt = call.HasResponseStream ? default : attempt;
+                        return outcome;
+                    }
+
+                    next = new Setback(Fault: null, result.Ticket);
                 }
-                catch (RpcFaultException e)
+                catch (RpcFaultException fault)
                 {
-                    call.Tracker.OnFault(e);
-                    step = slots.ReturnToIssuer(Failover, attempt.Endpoint, e) ?? OnFault(attempt, e, slots);
+                    next = new Setback(fault);
                 }
+
+                step = OnSetback(attempt, next, slots);
             }
 
-            hasFailed = sender.Paused is not { IsCompleted: true };
-            slots.Leave();
-            if (step.Yields)
-            {
-                await sender.AbandonAsync().ConfigureAwait(false);
-            }
-
-            return sender.Paused is null
-                ? new RunOutcome<T>(default!, step.Fault, step.Received)
-                : await sender.EndAsync(step.Fault).ConfigureAwait(false);
-        }
-        catch (Exception e) when (sender.Paused is not null)
-        {
-            slots.Leave();
-            return await sender.EndAsync(e).ConfigureAwait(false);
+            hasFailed = true;
+            return new RunOutcome<T>(default!, step.Fault, step.Received);
         }
         finally
         {
@@ -232,13 +226,20 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    private Step OnFault(in Attempt attempt, RpcFaultException fault, in SlotWait slots)
+    private Step OnSetback(in Attempt attempt, Setback setback, in SlotWait slots)
     {
-        if (slots.TakeTicket(Failover, attempt, fault) is { } next)
+        call.Tracker.OnUnanswered(setback.Fault is { MayHaveExecuted: true });
+        if (setback.Ticket is not null && !call.IsBound)
         {
-            return next;
+            return slots.TakeTicket(Failover, attempt, setback.Ticket);
         }
 
+        var fault = setback.GetFault();
+        return slots.ReturnToIssuer(Failover, attempt.Endpoint, fault) ?? OnFault(attempt, fault, slots);
+    }
+
+    private Step OnFault(in Attempt attempt, RpcFaultException fault, in SlotWait slots)
+    {
         var server = attempt.Endpoint;
         var isUnanswered = fault.Origin == FaultOrigin.Connection || fault.Status == RpcStatusCode.DeadlineExceeded;
         if (attempt.Slot is { OnlyAsks: true } && isUnanswered)

@@ -14,8 +14,7 @@ internal sealed class CallLine
     public bool IsAheadOf(ClientCall call) => _first is { } first && first.Call != call;
 
     /// <summary>Returns an attempt; none at the deadline, or if the call has no server left to wait for.</summary>
-    /// <param name="ended">Ends the wait early; usually null.</param>
-    public async ValueTask<Attempt> WaitAsync(ClientCall call, Func<bool> hasServers, Task? ended)
+    public async ValueTask<Attempt> WaitAsync(ClientCall call, Func<bool> hasServers)
     {
         var place = new Place(call) { Since = call.Lifetime.Start, Freshest = call.Lifetime };
         var pool = call.Channel.Selector.Pool;
@@ -23,7 +22,7 @@ internal sealed class CallLine
         Change(_order.Add, place);
         try
         {
-            while (!call.Deadline.HasPassed && ended is not { IsCompleted: true })
+            while (!call.Deadline.HasPassed)
             {
                 var becameFirst = place.BecameFirst.Next;
                 var isFirst = _first == place;
@@ -40,7 +39,7 @@ internal sealed class CallLine
                     return attempt;
                 }
 
-                await call.WaitAsync(ended is null ? changed : Task.WhenAny(changed, ended), limit: null).ConfigureAwait(false);
+                await call.WaitAsync(changed, limit: null).ConfigureAwait(false);
             }
 
             return default;

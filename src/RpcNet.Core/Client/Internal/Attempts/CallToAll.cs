@@ -6,7 +6,7 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>One run of <see cref="RpcChannel.CallAllAsync"/>.</summary>
 internal sealed class CallToAll<TResult>(
-    ChannelContext channel, ImmutableArray<RpcEndpoint> servers, Func<RpcInvoker, CancellationToken, ValueTask<TResult>> call)
+    ChannelContext channel, ImmutableArray<RpcEndpoint> servers, Func<ChannelInvoker, CancellationToken, ValueTask<TResult>> call)
 {
     private readonly RpcEndpointOutcome<TResult>[] _outcomes = new RpcEndpointOutcome<TResult>[servers.Length];
     private readonly SharedArguments _arguments = new();

@@ -85,7 +85,8 @@ internal sealed class CallTracker
         }
     }
 
-    public void OnFault(RpcFaultException fault)
+    /// <summary>Follows a fault or a ticket.</summary>
+    public void OnUnanswered(bool mayHaveExecuted)
     {
         if (!IsMeasured)
         {
@@ -94,7 +95,7 @@ internal sealed class CallTracker
 
         lock (this)
         {
-            if (fault.MayHaveExecuted && _wait is { IsPaused: true })
+            if (mayHaveExecuted && _wait is { IsPaused: true })
             {
                 EndWait(CallWait.Admitted);
             }

@@ -22,7 +22,7 @@ internal sealed class ChannelContext : ILineChannel
         ForwardContext = options.ForwardContext;
         AgentBorder = options.AgentBorder;
         Connections = subchannels.Options;
-        Filters = Connections.Filters.Count > 0 ? new FilteredSender(Connections, server: null) : null;
+        BeginToken = options.BeginToken;
         MemoryMetrics.Add(options.Memory);
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
@@ -50,7 +50,7 @@ internal sealed class ChannelContext : ILineChannel
     public TimeProvider Time { get; }
 
     /// <inheritdoc cref="RpcChannelOptions.ForwardContext"/>
-    public Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; }
+    public Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; set; }
 
     /// <inheritdoc cref="RpcChannelOptions.AgentBorder"/>
     public AgentBorder? AgentBorder { get; }
@@ -58,8 +58,8 @@ internal sealed class ChannelContext : ILineChannel
     /// <inheritdoc cref="SubchannelPool.Options"/>
     public RpcChannelOptions Connections { get; }
 
-    /// <summary>Starts the filters of a call that has no server yet; null without filters.</summary>
-    public FilteredSender? Filters { get; }
+    /// <inheritdoc cref="RpcChannelOptions.BeginToken"/>
+    public Func<ICallerScope?, ICallToken>? BeginToken { get; }
 
     public RetryBudget Budget { get; }
 
@@ -91,7 +91,7 @@ internal sealed class ChannelContext : ILineChannel
         await call.FinishAsync(call.RunAsync(async attempt =>
         {
             await attempt.Subchannel.ConnectAsync(call.ConnectionWait, cancellationToken).ConfigureAwait(false);
-            return default(RpcEmpty);
+            return default(AttemptResult<RpcEmpty>);
         })).ConfigureAwait(false);
     }
 
@@ -124,7 +124,7 @@ internal sealed class ChannelContext : ILineChannel
     private ClientCall StartConnecting(RpcCallOptions? options, CancellationToken cancellationToken)
     {
         var call = new ClientCall();
-        call.Start(new ChannelInvoker(this), Connect, options, cancellationToken);
+        call.Start(new ChannelInvoker(this), Connect, CallStart.Take(this, Connect, options), cancellationToken);
         return call;
     }
 

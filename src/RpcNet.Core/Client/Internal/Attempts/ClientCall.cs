@@ -13,8 +13,7 @@ internal class ClientCall : ICallOwner
     private CallRoute _route;
     private RpcEndpoint? _keyOwner;
     private RpcMetadata? _metadata;
-    private long _startedAt;
-    private bool _isNested;
+    private CallStart _start;
     private bool _onlyAsks;
     private bool _hasDeliveredMetadata;
     private volatile bool _hasBegunStream;
@@ -42,9 +41,9 @@ internal class ClientCall : ICallOwner
     /// <summary>Cancels the attempts and the waits between them.</summary>
     public CancellationToken CancellationToken { get; set; }
 
-    public TimeSpan? Timeout { get; private set; }
+    public TimeSpan? Timeout => _start.Timeout;
 
-    public CallDeadline Deadline { get; private set; }
+    public CallDeadline Deadline => _start.Deadline;
 
     /// <summary>The metadata of the attempt that counts.</summary>
     public ReceivedMetadata? Received { get; set; }
@@ -61,13 +60,17 @@ internal class ClientCall : ICallOwner
     public CallRoute Route => _route;
 
     /// <summary>It stays the same through retries and resumes, so the call keeps its place in any line.</summary>
-    public CallSpan Lifetime => new(Channel.Time.GetElapsedTime(0, _startedAt), CallSpan.Limit(Timeout));
+    public CallSpan Lifetime => new(Channel.Time.GetElapsedTime(0, _start.At), CallSpan.Limit(Timeout));
 
-    public TimeSpan Age => _invoker?.Channel.Time.GetElapsedTime(_startedAt) ?? TimeSpan.Zero;
+    public TimeSpan Age => _invoker?.Channel.Time.GetElapsedTime(_start.At) ?? TimeSpan.Zero;
 
-    public long[]? HeldLimits { get; private set; }
+    public long[]? HeldLimits => _start.HeldLimits;
 
-    public CallOrigin? Origin { get; private set; }
+    /// <summary>How many attempts have begun.</summary>
+    public int Attempts { get; private set; }
+
+    /// <summary>Null unless the client has given the call a token.</summary>
+    public AttemptCredentials? Credentials { get; private set; }
 
     /// <summary>Null unless a server has accepted the call's token and given it a ticket.</summary>
     public JoinedCaller? Joined { get; set; }
@@ -80,7 +83,7 @@ internal class ClientCall : ICallOwner
         WaitsAnywhere = WaitsAnywhere,
         HasChosenServer = _invoker!.OnlyServer is not null,
         RestartTimeout = Channel.RestartTimeout,
-        IsOwnServerFull = _isNested ? static () => RpcContextAccessor.Current is { IsServerFull: true } : null,
+        IsOwnServerFull = _start.IsNested ? static () => RpcContextAccessor.Current is { IsServerFull: true } : null,
         Route = _route,
         Advisor = Advisor,
     };
@@ -100,36 +103,28 @@ internal class ClientCall : ICallOwner
 
     public bool IsOrphaned => _invoker is { Channel.IsClosed: true };
 
+    /// <summary>Whether filters or a token may have taken time before the first attempt.</summary>
+    protected bool MayHaveWaited => _start is not { Listener: null, Token: null };
+
     private bool WaitsForReady => Options is { WaitForReady: true };
 
     private bool WaitsAnywhere => !HasOneServer && (AffinityKey is null || !Channel.Selector.HasKeyOwners);
 
-    public void Start(ChannelInvoker invoker, RpcMethod method, RpcCallOptions? options, CancellationToken cancellationToken)
+    public void Start(ChannelInvoker invoker, RpcMethod method, in CallStart start, CancellationToken cancellationToken)
     {
-        var handled = RpcContextAccessor.Current is { } current && BlazorDispatcher.Current is null ? current : null;
-        var inherited = handled?.StartNestedCall();
-        _isNested = handled is { HasEnded: false };
-        _startedAt = invoker.Channel.Time.GetTimestamp();
-        HeldLimits = handled?.HeldLimits;
         invoker.Channel.Budget.Earn();
         _invoker = invoker;
+        _start = start;
         Method = method;
-        Options = options;
+        Options = start.Options;
         CancellationToken = cancellationToken;
         HasOneServer = invoker.OnlyServer is not null || invoker.Channel.Selector.Pool.IsFixed;
-
-        // A call that a handler makes can't take longer than the call that is being handled.
-        var timeout = options?.Timeout ?? method.Timeout ?? invoker.Channel.DefaultTimeout;
-        timeout = timeout == System.Threading.Timeout.InfiniteTimeSpan ? null : timeout;
-        Timeout = inherited is not null && !(timeout < inherited) ? inherited : timeout;
-        Deadline = CallDeadline.After(Timeout, invoker.Channel.Time, _startedAt);
     }
 
-    /// <summary>Decides where the call belongs and what it carries, for all attempts. Runs in the caller's context.</summary>
+    /// <summary>Decides where the call belongs and what it carries, for all attempts.</summary>
     /// <param name="contractKey">The argument with [RpcAffinityKey].</param>
     public void Prepare(string? contractKey)
     {
-        Options = Channel.ForwardContext?.Invoke(Method, Options) ?? Options;
         if (Options is { NamedUser: not null, User: null })
         {
             throw Faults.CannotCallAsUser();
@@ -151,10 +146,15 @@ internal class ClientCall : ICallOwner
         }
 
         _metadata = Options?.Metadata?.TakeSnapshot();
-        if (Channel is { Filters: not null, Connections.CallerSources: { } sources } && Options is not { IsForwarded: true })
-        {
-            Origin = CallOrigin.Find(AdaptedCalls.ScopeOf(Options), sources);
-        }
+    }
+
+    /// <summary>Follows <see cref="Prepare"/>. It doesn't wait for a server, so the caller's scope and request are still there.</summary>
+    public ValueTask AddTokenAsync()
+    {
+        return _start.Token is { } source ? FetchAsync(source) : default;
+
+        async ValueTask FetchAsync(ICallToken source) =>
+            Credentials = await AttemptCredentials.FetchAsync(this, source, _metadata).ConfigureAwait(false);
     }
 
     public bool CanMove()
@@ -169,10 +169,7 @@ internal class ClientCall : ICallOwner
         return Failover.Moves(stuck, channel.Picker);
     }
 
-    public IDisposable? WatchWait(string limit) => _isNested ? _invoker?.Channel.Recorder.WatchNestedWait(Method, limit) : null;
-
-    /// <summary>Whether an attempt needs a <see cref="FilterRun"/>.</summary>
-    public bool HidesTickets(in Attempt attempt) => Channel.Filters is not null && attempt.Subchannel.Slots?.Limits(Method) != false;
+    public IDisposable? WatchWait(string limit) => _start.IsNested ? _invoker?.Channel.Recorder.WatchNestedWait(Method, limit) : null;
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;
@@ -188,33 +185,25 @@ internal class ClientCall : ICallOwner
     /// <summary>Fills in an attempt that is about to be sent.</summary>
     public Attempt Begin(in Attempt attempt)
     {
+        Attempts++;
         Span?.Server = attempt.Endpoint.Address;
         _onlyAsks = attempt.Slot is { OnlyAsks: true };
         _keyOwner = _route.IsSticky ? attempt.Endpoint : null;
         return attempt with { Received = CreateReceived(), StartedAt = HasOneServer ? 0 : Channel.Recorder.OnSending(Method, attempt) };
     }
 
-    public ReceivedMetadata? CreateReceived() => Options is null or { OnResponseMetadata: null, OnTrailers: null }
-        ? null
-        : new ReceivedMetadata { OnEarly = Options.OnEarlyMetadata };
-
-    /// <summary>An attempt without a server only starts the filters.</summary>
-    public IAttemptTarget TargetOf(in Attempt attempt) => attempt.Exists ? attempt.Subchannel : Channel.Filters!;
-
-    public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, _metadata, attempt.Received)
+    public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, attempt.Metadata ?? Credentials?.Metadata ?? _metadata, attempt.Received)
     {
         Arguments = Arguments,
         IsForwarded = Options is { IsForwarded: true },
         User = Options?.User,
-        Scope = AdaptedCalls.ScopeOf(Options),
         Slot = attempt.Slot,
-        Filters = attempt.Filters,
-        Credentials = attempt.Credentials,
+        Caller = attempt.Caller,
         WaitsAnywhere = WaitsAnywhere,
     };
 
     /// <summary>Makes all attempts of the call.</summary>
-    public ValueTask<RunOutcome<T>> RunAsync<T>(Func<Attempt, ValueTask<T>> send)
+    public ValueTask<RunOutcome<T>> RunAsync<T>(SendAttempt<T> send)
     {
         CancellationToken.ThrowIfCancellationRequested();
         Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
@@ -223,7 +212,7 @@ internal class ClientCall : ICallOwner
     }
 
     /// <summary>Waits for the call's outcome, and passes it to the caller with the server's metadata.</summary>
-    public async ValueTask<T> FinishAsync<T>(ValueTask<RunOutcome<T>> running)
+    public async ValueTask<AttemptResult<T>> FinishAsync<T>(ValueTask<RunOutcome<T>> running)
     {
         var outcome = await running.ConfigureAwait(false);
         Received = outcome.Received;
@@ -233,13 +222,17 @@ internal class ClientCall : ICallOwner
             ExceptionDispatchInfo.Throw(outcome.Fault);
         }
 
-        return outcome.Result;
+        return new(outcome.Result);
     }
 
     /// <summary>Passes the server's metadata to the caller, once.</summary>
     public void DeliverMetadata()
     {
-        if (!_hasDeliveredMetadata && Received?.Metadata is { } metadata)
+        if (Received is not null && _start.Listener is { } listener)
+        {
+            listener.OnReceived(Received);
+        }
+        else if (!_hasDeliveredMetadata && Received?.Metadata is { } metadata)
         {
             _hasDeliveredMetadata = true;
             Options!.OnResponseMetadata?.Invoke(metadata);
@@ -250,7 +243,7 @@ internal class ClientCall : ICallOwner
     public void Finish()
     {
         DeliverMetadata();
-        if (Received?.Trailers is { } trailers)
+        if (_start.Listener is null && Received?.Trailers is { } trailers)
         {
             Options!.OnTrailers?.Invoke(trailers);
         }
@@ -269,10 +262,7 @@ internal class ClientCall : ICallOwner
         CancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>
-    /// Whether a first attempt leaves nothing to decide. With nowhere else to go, the wait for the connection is part
-    /// of the attempt, so that filters include it.
-    /// </summary>
+    /// <summary>Whether a first attempt leaves nothing to decide. With nowhere else to go, the attempt itself waits for the connection.</summary>
     protected bool IsReady(in Attempt first) =>
         first.Lease is { } lease
         && (HasOneServer || lease.Subchannel.TryWake(Timeout))
@@ -287,16 +277,20 @@ internal class ClientCall : ICallOwner
         _loop = null;
         _route = default;
         _keyOwner = null;
-        HeldLimits = null;
-        Origin = null;
+        _start = default;
+        Attempts = 0;
+        Credentials = null;
         Joined = null;
         _hasDeliveredMetadata = false;
         Options = null;
         Arguments = null;
         _metadata = null;
         CancellationToken = default;
-        Deadline = default;
         Span = null;
         Received = null;
     }
+
+    private ReceivedMetadata? CreateReceived() => _start.Listener is null && Options is null or { OnResponseMetadata: null, OnTrailers: null }
+        ? null
+        : new ReceivedMetadata { OnEarly = Options?.OnEarlyMetadata, OnOpened = _start.Listener?.OnOpened };
 }

@@ -210,8 +210,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         {
             _hasTwoRuns = false;
             _visits[server] = new Visit(Standing.Busy);
-            var full = new RpcFaultException(RpcStatusCode.ResourceExhausted, "All slots are in use.") { MayHaveExecuted = false };
-            return new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = full, Yields = true };
+            return new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = SlotTickets.CreateRefusal(), Yields = true };
         }
 
         // When the call leaves the line, what it knew about the servers is out of date.
@@ -319,7 +318,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 var send = candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected")
                     : _restartUntil is not null ? new Step(StepKind.SendIfConnected, "it waits for a restart")
                     : ExpectsOtherServer(now) ? new Step(StepKind.SendIfConnected, "other servers are left")
-                    : new Step(StepKind.Send, "the filters should see why the last server fails");
+                    : new Step(StepKind.Send, "it's the last server");
                 return send with { Slot = Slots.CreateRequest(candidate.Server) };
         }
     }

@@ -5,7 +5,7 @@ namespace RpcNet.Client.Internal;
 /// <summary>Races two runs of the <see cref="AttemptLoop"/>, so that a slow call goes to a second server too.</summary>
 internal static class Hedging
 {
-    public static async ValueTask<RunOutcome<T>> RunAsync<T>(ClientCall call, Func<Attempt, ValueTask<T>> send, TimeSpan delay)
+    public static async ValueTask<RunOutcome<T>> RunAsync<T>(ClientCall call, SendAttempt<T> send, TimeSpan delay)
     {
         var callerToken = call.CancellationToken;
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(callerToken);
@@ -40,7 +40,7 @@ internal static class Hedging
             await Task.WhenAll((Task)first, second).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        ValueTask<T> SendHedgeAsync(Attempt attempt)
+        ValueTask<AttemptResult<T>> SendHedgeAsync(Attempt attempt)
         {
             if (unreported is not null)
             {
@@ -51,13 +51,13 @@ internal static class Hedging
             return SendAsync(attempt);
         }
 
-        async ValueTask<T> SendAsync(Attempt attempt)
+        async ValueTask<AttemptResult<T>> SendAsync(Attempt attempt)
         {
             try
             {
                 return await send(attempt).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (attempt.Exists && decided.IsCancellationRequested && !callerToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (decided.IsCancellationRequested && !callerToken.IsCancellationRequested)
             {
                 // The other server was faster. The time without a response still counts as a measurement of this one.
                 call.Channel.Recorder.OnAnswer(call, attempt);

@@ -32,14 +32,6 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
 
     private SlotRequest Ask => new(_needsArguments ? SlotMode.AskWithArguments : SlotMode.Ask, Ticket);
 
-    /// <summary>Whether a fault only tells the call to wait, or to ask in another way.</summary>
-    public static bool IsTicket(RpcFaultException fault, SlotRequest? sent) => fault.SlotTicket switch
-    {
-        SlotTickets.AskFirst => fault.Origin != FaultOrigin.Server,
-        SlotTickets.NeedsArguments => sent is { OnlyAsks: true },
-        var ticket => ticket < 0 && fault.SlotTerms is not null,
-    };
-
     /// <summary>Among waiting calls, a call only asks. It then can't overtake them, or be lost with the server.</summary>
     public SlotRequest CreateRequest(RpcEndpoint server)
     {

@@ -19,15 +19,9 @@ internal struct SlotWait(ClientCall call, Lock gate)
 
     private readonly SlotLines Lines => call.Channel.SlotLines;
 
-    /// <summary>Returns the step that follows a ticket; null if the fault is a real failure.</summary>
-    public readonly Step? TakeTicket(Failover failover, in Attempt attempt, RpcFaultException fault)
+    /// <summary>Returns the step that follows a ticket.</summary>
+    public readonly Step TakeTicket(Failover failover, in Attempt attempt, SlotTicket ticket)
     {
-        if (!SlotTurns.IsTicket(fault, attempt.Slot) || call.IsBound)
-        {
-            return null;
-        }
-
-        var ticket = SlotTicket.Read(fault);
         if (ticket.User != 0)
         {
             call.Joined ??= new JoinedCaller(attempt.Endpoint, ticket, call.Method, call.Channel.Picker, Lines);
@@ -71,7 +65,7 @@ internal struct SlotWait(ClientCall call, Lock gate)
     /// <summary>Returns null unless a call whose credentials have expired in its line can still run where it has joined.</summary>
     public readonly Step? ReturnToIssuer(Failover failover, RpcEndpoint server, RpcFaultException fault)
     {
-        var isRejected = AttemptCredentials.AreUnauthenticated(fault) && !call.IsCommitted;
+        var isRejected = AttemptCredentials.AreRejectedBy(fault) && !call.IsCommitted;
         if (!isRejected || _seat is null || call.Joined?.CanReturnFrom(server) != true)
         {
             return null;

@@ -13,7 +13,7 @@ internal enum StepKind
     /// <summary>Send the call to the candidate.</summary>
     Send,
 
-    /// <summary>As <see cref="Send"/>, but without a connection the attempt fails before the filters run.</summary>
+    /// <summary>As <see cref="Send"/>, but without a connection the attempt fails at once.</summary>
     SendIfConnected,
 
     /// <summary>Keep the candidate, and wait until connecting to it has ended.</summary>

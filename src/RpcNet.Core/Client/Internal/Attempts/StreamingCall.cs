@@ -16,21 +16,41 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     RpcCallOptions? options,
     CancellationToken callToken)
 {
+    /// <summary>What filters have taken from the caller and passed on; null without filters.</summary>
+    public (CallStart Start, MessageSnapshot<TRequest>? Arguments)? Filtered { get; init; }
+
     /// <summary>Runs a call that has one response.</summary>
-    public async ValueTask<TOutput> SendAsync(ClientSpan? span)
+    public ValueTask<TOutput> SendAsync() => invoker.Channel.Telemetry.IsEnabled
+        ? invoker.Channel.Telemetry.MeasureAsync(method, this, static (call, span) => call.SendAsync(span))
+        : SendAsync(span: null);
+
+    /// <summary>Runs a call whose response is a stream, once for each enumeration.</summary>
+    public IAsyncEnumerable<TOutput> ReceiveAsync() => invoker.Channel.Telemetry.IsEnabled
+        ? invoker.Channel.Telemetry.MeasureStreamAsync(method, this, static (call, span) => call.ReceiveAsync(span), CancellationToken.None)
+        : ReceiveAsync(span: null, CancellationToken.None);
+
+    /// <summary>Starts the call, and returns its arguments.</summary>
+    private MessageSnapshot<TRequest>? Start(ClientCall call, CancellationToken token)
+    {
+        call.Start(invoker, method, Filtered?.Start ?? CallStart.Take(invoker.Channel, method, options), token);
+        call.Prepare(method.GetAffinityKey?.Invoke(request));
+        var arguments = Filtered?.Arguments ?? invoker.ReadArguments(method, method.Request, request, options);
+        call.Arguments = arguments;
+        return arguments;
+    }
+
+    private async ValueTask<TOutput> SendAsync(ClientSpan? span)
     {
         ArgumentNullException.ThrowIfNull(input);
         var call = new ClientCall { Span = span };
-        call.Start(invoker, method, options, callToken);
-        call.Prepare(method.GetAffinityKey?.Invoke(request));
-        call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
+        Start(call, callToken);
         var items = new CommittingInput(input, call);
         call.Tracker.Begin(call.Channel.Telemetry.FindOpenCalls(method));
         try
         {
-            var running = call.RunAsync(
-                a => call.TargetOf(a).InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
-            return await call.FinishAsync(running).ConfigureAwait(false);
+            await call.AddTokenAsync().ConfigureAwait(false);
+            var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
+            return (await call.FinishAsync(running).ConfigureAwait(false)).Value;
         }
         finally
         {
@@ -38,9 +58,8 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
     }
 
-    /// <summary>Runs a call whose response is a stream, once for each enumeration.</summary>
     /// <param name="enumerationToken">The token of WithCancellation. The caller gets the token that was cancelled.</param>
-    public async IAsyncEnumerable<TOutput> ReceiveAsync(
+    private async IAsyncEnumerable<TOutput> ReceiveAsync(
         ClientSpan? span, [EnumeratorCancellation] CancellationToken enumerationToken = default)
     {
         using var both = callToken.CanBeCanceled && enumerationToken.CanBeCanceled
@@ -48,14 +67,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             : null;
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
         var call = new ClientCall { Span = span, HasResponseStream = true };
-        call.Start(invoker, method, options, token);
-        call.Prepare(method.GetAffinityKey?.Invoke(request));
+        var arguments = Start(call, token);
         var items = input is null ? null : new CommittingInput(input, call);
-        var arguments = invoker.ReadArguments(method, method.Request, request, options);
-        call.Arguments = arguments;
         ResumePoint<TRequest, TInput, TOutput>? point = null;
         var stream = new ResponseStream(
-            call, a => call.TargetOf(a).InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
+            call, a => a.Subchannel.InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
         var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
         using var guard = openCalls is null ? null : new CallTracker.StreamGuard(call.Tracker);
         call.Tracker.Begin(openCalls);
@@ -69,7 +85,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 {
                     hasItem = await stream.MoveNextAsync().ConfigureAwait(false);
                 }
-                catch (RpcFaultException lost) when (count > 0 && stream.Server is not null)
+                catch (RpcFaultException lost) when (count > 0)
                 {
                     hasItem = await stream.OpenAsync(lost).ConfigureAwait(false);
                 }
@@ -89,7 +105,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 throw fault.Restate(message, mayHaveExecuted: true);
             }
 
-            var item = stream.Items!.Current;
+            var item = stream.Items!.Current.Value;
             if (method.Resume is not null)
             {
                 point ??= new(method, arguments is null ? request : arguments.Copy, arguments?.Serializer);
@@ -115,13 +131,14 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     }
 
     /// <summary>The attempt whose items the caller reads.</summary>
-    private sealed class ResponseStream(ClientCall call, Func<Attempt, IAsyncEnumerable<TOutput>> send) : IAsyncDisposable
+    private sealed class ResponseStream(ClientCall call, Func<Attempt, IAsyncEnumerable<AttemptResult<TOutput>>> send)
+        : IAsyncDisposable
     {
         private Attempt _attempt;
 
-        public IAsyncEnumerator<TOutput>? Items { get; private set; }
+        public IAsyncEnumerator<AttemptResult<TOutput>>? Items { get; private set; }
 
-        /// <summary>The name of the server that sent the last item; null if a filter has answered without a server.</summary>
+        /// <summary>The name of the server that sent the last item; null before the first item.</summary>
         public string? Server { get; private set; }
 
         public ValueTask<bool> MoveNextAsync() => Items is null ? OpenAsync(lost: null) : Items.MoveNextAsync();
@@ -130,6 +147,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         /// <param name="lost">The fault of the current attempt; null before the first.</param>
         public async ValueTask<bool> OpenAsync(RpcFaultException? lost)
         {
+            if (lost is null)
+            {
+                await call.AddTokenAsync().ConfigureAwait(false);
+            }
+
             var outcome = lost is null
                 ? await call.RunAsync(ReadFirstAsync).ConfigureAwait(false)
                 : await ResumeAsync(lost).ConfigureAwait(false);
@@ -140,7 +162,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             }
 
             _attempt = outcome.Attempt;
-            Server = _attempt.Endpoint?.Name;
+            Server = _attempt.Endpoint.Name;
             call.Loop.OnItems();
             call.DeliverMetadata();
             return outcome.Result;
@@ -166,18 +188,22 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             call.Channel.Budget.Earn();
             var failed = _attempt;
             _attempt = default;
-            return call.Loop.RunAsync(ReadFirstAsync, failed, fault: lost);
+            return call.Loop.RunAsync(ReadFirstAsync, failed, setback: new Setback(lost));
         }
 
-        private async ValueTask<bool> ReadFirstAsync(Attempt attempt)
+        private async ValueTask<AttemptResult<bool>> ReadFirstAsync(Attempt attempt)
         {
             await DisposeItemsAsync().ConfigureAwait(false);
             Items = send(attempt).GetAsyncEnumerator(call.CancellationToken);
             var hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
+            if (hasItem && Items.Current.Ticket is { } ticket)
+            {
+                return AttemptResult<bool>.Of(ticket);
+            }
 
             // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
-            var isEmptyStart = hasItem && Server is not null && Items.Current is RpcStreamChunk { Bytes.IsEmpty: true };
-            return isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem;
+            var isEmptyStart = hasItem && Server is not null && Items.Current.Value is RpcStreamChunk { Bytes.IsEmpty: true };
+            return new(isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem);
         }
     }
 }

@@ -23,16 +23,18 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private Exception? _error;
     private Attempt _first;
     private bool _isMeasured;
-    private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
+    private ConfiguredValueTaskAwaitable<AttemptResult<TResponse>>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
 
     public UnaryCall() => _onCompleted = OnCompleted;
 
+    /// <param name="arguments">Null unless filters have had the request serialized.</param>
     public static ValueTask<TResponse> InvokeAsync(
         ChannelInvoker invoker,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        RpcCallOptions? options,
+        MessageSnapshot<TRequest>? arguments,
+        in CallStart start,
         CancellationToken cancellationToken)
     {
         var isMeasured = invoker.Channel.Telemetry.IsEnabled;
@@ -42,13 +44,14 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         var call = Pool.Rent();
-        call.Start(invoker, method, options, cancellationToken);
+        call.Start(invoker, method, start, cancellationToken);
+        call.Arguments = arguments;
         call._method = method;
         call._methodName = method.FullName;
         call._request = request;
         call._isMeasured = isMeasured;
         var task = new ValueTask<TResponse>(call, call._completion.Version);
-        ValueTask<TResponse> begun;
+        ValueTask<AttemptResult<TResponse>> begun;
         try
         {
             begun = isMeasured ? call.BeginMeasuredAsync(invoker) : call.BeginAsync(invoker);
@@ -56,7 +59,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         catch (Exception e)
         {
             // As with an async method, the task has every failure, even that of an allocation.
-            begun = ValueTask.FromException<TResponse>(e);
+            begun = ValueTask.FromException<AttemptResult<TResponse>>(e);
         }
 
         call.Await(begun);
@@ -88,7 +91,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     void IOnceAwaited.Resume() => _completion.Resume();
 
     /// <summary>Begins the call within its span. As with an async method, the caller's own context doesn't change.</summary>
-    private ValueTask<TResponse> BeginMeasuredAsync(ChannelInvoker invoker)
+    private ValueTask<AttemptResult<TResponse>> BeginMeasuredAsync(ChannelInvoker invoker)
     {
         var outer = ExecutionContext.Capture();
         var outerActivity = outer is null ? Activity.Current : null;
@@ -96,7 +99,9 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         {
             Span = Channel.Telemetry.Start(Method);
             _context = ExecutionContext.Capture();
-            return CancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<TResponse>(CancellationToken) : BeginAsync(invoker);
+            return CancellationToken.IsCancellationRequested
+                ? ValueTask.FromCanceled<AttemptResult<TResponse>>(CancellationToken)
+                : BeginAsync(invoker);
         }
         finally
         {
@@ -112,12 +117,18 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
     }
 
-    private ValueTask<TResponse> BeginAsync(ChannelInvoker invoker)
+    private ValueTask<AttemptResult<TResponse>> BeginAsync(ChannelInvoker invoker)
     {
         Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
         Prepare(_method.GetAffinityKey?.Invoke(_request));
-        Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
+        Arguments ??= invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
         Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method));
+        var adding = AddTokenAsync();
+        return adding.IsCompletedSuccessfully ? SendFirstAsync() : SendFirstAfterAsync(adding);
+    }
+
+    private ValueTask<AttemptResult<TResponse>> SendFirstAsync()
+    {
         if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
         {
             return HedgeAsync(delay);
@@ -125,31 +136,41 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
 
         var first = Pick([]);
         var isReady = IsReady(first);
-        if (!isReady || HidesTickets(first))
+
+        // A token can expire while its attempt waits for a connection, and only the loop renews it.
+        if (!isReady || (Credentials is not null && !first.Subchannel.IsConnected))
         {
             return LoopAsync(first, isReady);
         }
 
         _first = Begin(first);
         _context = ExecutionContext.Capture();
-        return SendAsync(_first, Timeout);
+        return SendAsync(_first, MayHaveWaited ? Deadline.Remaining : Timeout);
     }
 
-    // Inlined, the state machines of these two would be cleared on the stack of every call.
+    // Inlined, the state machines of these three would be cleared on the stack of every call.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private ValueTask<TResponse> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
+    private async ValueTask<AttemptResult<TResponse>> SendFirstAfterAsync(ValueTask addingToken)
+    {
+        await addingToken.ConfigureAwait(false);
+        Channel.ThrowIfClosed(hasStarted: true, mayHaveExecuted: false);
+        return await SendFirstAsync().ConfigureAwait(false);
+    }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private ValueTask<TResponse> LoopAsync(Attempt first, bool isReady) => FinishAsync(Loop.RunAsync(SendAsync, first, isReady));
+    private ValueTask<AttemptResult<TResponse>> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
 
-    private ValueTask<TResponse> SendAsync(Attempt attempt) => SendAsync(attempt, Deadline.Remaining);
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ValueTask<AttemptResult<TResponse>> LoopAsync(Attempt first, bool isReady) => FinishAsync(Loop.RunAsync(SendAsync, first, isReady));
+
+    private ValueTask<AttemptResult<TResponse>> SendAsync(Attempt attempt) => SendAsync(attempt, Deadline.Remaining);
 
     // The runtime can't devirtualize a generic interface method, and looks it up for each call.
-    private ValueTask<TResponse> SendAsync(in Attempt attempt, TimeSpan? remaining) => attempt.Lease?.Subchannel is Subchannel subchannel
+    private ValueTask<AttemptResult<TResponse>> SendAsync(in Attempt attempt, TimeSpan? remaining) => attempt.Lease?.Subchannel is Subchannel subchannel
         ? subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), remaining, CancellationToken)
-        : TargetOf(attempt).InvokeUnaryAsync(_method, _request, SetupOf(attempt), remaining, CancellationToken);
+        : attempt.Subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), remaining, CancellationToken);
 
-    private void Await(ValueTask<TResponse> task)
+    private void Await(ValueTask<AttemptResult<TResponse>> task)
     {
         _awaiter = task.ConfigureAwait(false).GetAwaiter();
         if (_awaiter.IsCompleted)
@@ -165,12 +186,12 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     /// <summary>Runs where the task completed, which is a thread that may run user code, so the awaiting code may continue inline.</summary>
     private void OnCompleted()
     {
-        TResponse response = default!;
+        AttemptResult<TResponse> result = default;
         Exception? error = null;
         try
         {
-            response = _awaiter.GetResult();
-            if (_first.Exists)
+            result = _awaiter.GetResult();
+            if (_first.Exists && result.Ticket is null)
             {
                 OnFirstAnswered();
             }
@@ -181,13 +202,13 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         _awaiter = default;
-        if (error is null)
+        if (error is null && result.Ticket is null)
         {
-            Complete(response, error: null);
+            Complete(result.Value, error: null);
         }
         else
         {
-            OnFailed(error);
+            OnUnanswered(error, new Setback(error as RpcFaultException, result.Ticket));
         }
     }
 
@@ -203,13 +224,13 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
     }
 
-    private void OnFailed(Exception error)
+    private void OnUnanswered(Exception? error, Setback setback)
     {
         var first = _first;
         _first = default;
-        if (first.Exists && error is RpcFaultException fault)
+        if (first.Exists && error is null or RpcFaultException)
         {
-            RunAsCaller(state => _ = ContinueAsync(first, fault));
+            RunAsCaller(state => _ = ContinueAsync(first, setback));
             return;
         }
 
@@ -217,14 +238,14 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         Complete(default!, error);
     }
 
-    /// <summary>Goes on after the first attempt's fault. Unlike <see cref="ClientCall.FinishAsync"/>, it doesn't throw the outcome.</summary>
-    private async Task ContinueAsync(Attempt first, RpcFaultException fault)
+    /// <summary>Goes on after the first attempt. Unlike <see cref="ClientCall.FinishAsync"/>, it doesn't throw the outcome.</summary>
+    private async Task ContinueAsync(Attempt first, Setback setback)
     {
         RunOutcome<TResponse> outcome = default;
         Exception? error;
         try
         {
-            outcome = await Loop.RunAsync(SendAsync, first, isReady: false, fault).ConfigureAwait(false);
+            outcome = await Loop.RunAsync(SendAsync, first, isReady: false, setback).ConfigureAwait(false);
             Received = outcome.Received;
             Finish();
             error = outcome.Fault;
@@ -276,7 +297,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
     }
 
-    /// <summary>Runs code with the caller's ambient data, which callbacks, filters and spans need.</summary>
+    /// <summary>Runs code with the caller's ambient data, which callbacks, tokens and spans need.</summary>
     private void RunAsCaller(ContextCallback code)
     {
         if (_context is null)

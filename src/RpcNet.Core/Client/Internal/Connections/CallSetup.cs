@@ -1,5 +1,6 @@
 using RpcNet.Framing;
 using RpcNet.Queues;
+using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
@@ -7,9 +8,7 @@ namespace RpcNet.Client.Internal;
 /// <param name="Owner">The call.</param>
 /// <param name="Metadata">The request's metadata.</param>
 /// <param name="Received">Keeps the server's metadata for the caller; null if the caller doesn't want it.</param>
-/// <param name="Context">The context that filters share; null without filters.</param>
-internal readonly record struct CallSetup(
-    ICallOwner Owner, CallDeadline Deadline, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
+internal readonly record struct CallSetup(ICallOwner Owner, CallDeadline Deadline, RpcMetadata? Metadata, ReceivedMetadata? Received)
 {
     /// <summary>What the attempt sends instead of the request object; null if only RpcNet's own code has that object.</summary>
     public MessageSnapshot? Arguments { get; init; }
@@ -26,29 +25,21 @@ internal readonly record struct CallSetup(
     /// <summary>Null for a first attempt, which runs if a slot is free.</summary>
     public SlotRequest? Slot { get; init; }
 
-    /// <summary>Null if the attempt has no filters or can't get a ticket.</summary>
-    public FilterRun? Filters { get; init; }
-
-    /// <summary>Null unless the call has waited or outlived its origin.</summary>
-    public AttemptCredentials? Credentials { get; init; }
+    /// <summary>Null for an attempt that says nothing about its caller's earlier attempts.</summary>
+    public CallerTerms? Caller { get; init; }
 
     /// <summary>Whether a forwarded or built-in call has been counted against the connection that it uses.</summary>
     public bool HasPlace { get; init; }
-
-    /// <inheritdoc cref="RpcCallOptions.Scope"/>
-    public ICallerScope? Scope { get; init; }
 
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)
         {
-            Context?.ResponseMetadata = metadata;
             Received?.Metadata = metadata;
         }
 
         if (extension.Trailers is { } trailers)
         {
-            Context?.Trailers = trailers;
             Received?.Trailers = trailers;
         }
     }
@@ -61,6 +52,17 @@ internal sealed class ReceivedMetadata
 
     public RpcMetadata? Trailers { get; set; }
 
+    public ITransportConnection? Connection { get; set; }
+
+    /// <summary>Called when an attempt has got its stream, before it sends the request. It must not block or throw.</summary>
+    public Action<ITransportConnection>? OnOpened { get; init; }
+
     /// <inheritdoc cref="RpcCallOptions.OnEarlyMetadata"/>
     public Action<RpcMetadata>? OnEarly { get; init; }
+
+    public void Clear()
+    {
+        Metadata = null;
+        Trailers = null;
+    }
 }

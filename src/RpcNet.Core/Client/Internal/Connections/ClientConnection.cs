@@ -177,7 +177,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <inheritdoc cref="UnarySender.TryStart"/>
     public bool TryStart<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, IStreamOverflow overflow, TimeSpan? timeout,
-        CancellationToken cancellationToken, out ValueTask<TResponse> response, out bool tookSlot) =>
+        CancellationToken cancellationToken, out ValueTask<AttemptResult<TResponse>> response, out bool tookSlot) =>
         _unarySender.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
 
     /// <inheritdoc cref="UnarySender.WaitForCapacityAsync"/>

@@ -37,9 +37,6 @@ internal interface ICallOwner
     /// <summary>See <see cref="RpcCallContext.HeldLimits"/>.</summary>
     long[]? HeldLimits => null;
 
-    /// <summary>Null without filters, and outside of any scope and request.</summary>
-    CallOrigin? Origin => null;
-
     /// <summary>Warns if a handler's call waits long for a limit of the client. Dispose the result after the wait.</summary>
     IDisposable? WatchWait(string limit) => null;
 

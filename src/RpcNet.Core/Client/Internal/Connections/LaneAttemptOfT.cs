@@ -1,20 +1,21 @@
 using System.Threading.Tasks.Sources;
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>A pooled unary call on a lane. It must be awaited exactly once.</summary>
-internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTaskSource<TResponse>
+internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTaskSource<AttemptResult<TResponse>>
 {
     private static readonly CallPool<LaneAttempt<TRequest, TResponse>> Pool = new();
 
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
-    private ManualResetValueTaskSourceCore<TResponse> _completion;
+    private ManualResetValueTaskSourceCore<AttemptResult<TResponse>> _completion;
 
     public override RpcMethod Method => _method;
 
-    public ValueTask<TResponse> Task => new(this, _completion.Version);
+    public ValueTask<AttemptResult<TResponse>> Task => new(this, _completion.Version);
 
     public static LaneAttempt<TRequest, TResponse> Rent(RpcUnaryMethod<TRequest, TResponse> method)
     {
@@ -27,12 +28,13 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
     public override void Execute()
     {
         TResponse response = default!;
+        SlotTicket? ticket = null;
         Exception? error;
         try
         {
             // A throw costs about as much as the rest of the call, so a fault is only passed on.
-            error = Error ?? ReadExtension();
-            if (error is null)
+            error = Error ?? ReadExtension(out ticket);
+            if (error is null && ticket is null)
             {
                 response = Responses.ReadMessage(_method.Response, Header.Flags, Payload, _method);
             }
@@ -44,7 +46,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
 
         if (error is null)
         {
-            _completion.SetResult(response);
+            _completion.SetResult(new(response, ticket));
         }
         else
         {
@@ -52,7 +54,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
         }
     }
 
-    TResponse IValueTaskSource<TResponse>.GetResult(short token)
+    AttemptResult<TResponse> IValueTaskSource<AttemptResult<TResponse>>.GetResult(short token)
     {
         try
         {
@@ -64,15 +66,16 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
         }
     }
 
-    ValueTaskSourceStatus IValueTaskSource<TResponse>.GetStatus(short token) => _completion.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<AttemptResult<TResponse>>.GetStatus(short token) => _completion.GetStatus(token);
 
-    void IValueTaskSource<TResponse>.OnCompleted(
+    void IValueTaskSource<AttemptResult<TResponse>>.OnCompleted(
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>Delivers the server's metadata. Returns the fault, if the frame is one.</summary>
-    private RpcFaultException? ReadExtension()
+    /// <summary>Delivers the server's metadata. Returns the fault, if the frame is neither a response nor a ticket.</summary>
+    private RpcFaultException? ReadExtension(out SlotTicket? ticket)
     {
+        ticket = null;
         if (Header.Type == FrameType.Response && Extension.IsEmpty)
         {
             return null;
@@ -80,7 +83,13 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
 
         var extension = ResponseReader.ReadExtension(Extension);
         Setup.Deliver(extension);
-        var fault = Header.Type == FrameType.Response ? null : Responses.ReadFault(_method, Header, extension);
+        if (Header.Type == FrameType.Response)
+        {
+            return null;
+        }
+
+        ticket = ResponseReader.ReadTicket(Header, extension, Setup.Slot);
+        var fault = ticket is null ? Responses.ReadFault(_method, Header, extension) : null;
 
         // Otherwise its source would be the runtime, which throws it first.
         fault?.Source = "RpcNet.Core";

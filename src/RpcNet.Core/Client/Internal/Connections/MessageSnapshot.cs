@@ -40,32 +40,8 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     /// <summary>Null until the message is serialized.</summary>
     public IRpcSerializer? Serializer => _serializer;
 
-    /// <summary>Whether serializing has failed. It may have read a part of an iterator, so it must not be repeated.</summary>
-    public bool HasFailed => _failure is not null;
-
-    /// <summary>
-    /// The message as an object that its owner doesn't have; always the same one. It's the original if there are no readable bytes,
-    /// because a filter may still complete the message.
-    /// </summary>
+    /// <summary>The message as an object that its owner doesn't have; always the same one. The original if there are no readable bytes.</summary>
     public T Copy => _serializer is null ? _original : LazyInitializer.EnsureInitialized(ref _copy, () => new(ReadCopy())).Value!;
-
-    /// <summary>Null until a filter has read the message, and if there are no readable bytes.</summary>
-    public FiltersCopy<T>? OfFilters { get; private set; }
-
-    /// <summary>Returns <see cref="Copy"/>, and lets the changes in it reach the owner's object.</summary>
-    public T GetFiltersCopy()
-    {
-        lock (this)
-        {
-            if (_copy is null && _serializer is not null)
-            {
-                OfFilters = new FiltersCopy<T>(this, _original);
-                _copy = new(OfFilters.Value);
-            }
-
-            return Copy;
-        }
-    }
 
     /// <summary>Serializes a message. If that isn't possible, <see cref="TryAppend"/> throws the reason.</summary>
     public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer serializer, T message)
@@ -76,18 +52,10 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         return this;
     }
 
-    /// <summary>Returns a snapshot of another message of the same method; null if it has the same bytes.</summary>
-    public MessageSnapshot<T>? TakeIfChanged(T message)
-    {
-        var other = new MessageSnapshot<T>().Take(_marshaller, _serializer!, message);
-        return other.HasBytesOf(this) ? null : other;
-    }
+    /// <summary>Whether both messages could be serialized, and the other one is longer.</summary>
+    public bool IsShorterThan(MessageSnapshot<T> other) => _failure is null && other._failure is null && _length < other._length;
 
-    public bool HasBytesOf(MessageSnapshot<T> other)
-    {
-        var areReadable = _serializer is not null && other._serializer is not null && !HasFailed && !other.HasFailed;
-        return areReadable && other._payload.Span.SequenceEqual(_payload.Span);
-    }
+    public bool HasBytesOf(MessageSnapshot<T> other) => _failure is null && other._payload.Span.SequenceEqual(_payload.Span);
 
     /// <summary>Appends the bytes for a connection. Returns false if it needs another form, which must come from <see cref="Copy"/>.</summary>
     /// <param name="written">As for <see cref="PayloadCompression.Write"/>.</param>
@@ -153,7 +121,6 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         _payload = default;
         _failure = null;
         _copy = null;
-        OfFilters = null;
     }
 
     private void Serialize(IRpcSerializer serializer)
@@ -179,8 +146,7 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         _serializer = serializer;
     }
 
-    /// <summary>Returns a new object, or the original if there are no readable bytes.</summary>
-    public T ReadCopy()
+    private T ReadCopy()
     {
         if (_failure is not null)
         {

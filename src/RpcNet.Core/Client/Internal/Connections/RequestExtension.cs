@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Lifetime;
 using RpcNet.Queues;
 using RpcNet.Threading;
 
@@ -18,7 +19,7 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
         PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
         RpcMethod method, bool isInLane, bool joinsBatch = false)
     {
-        if (setup.User is not null && !settings.Peer.AcceptsUsers)
+        if (setup.User is { } user && !settings.Peer.AcceptsUsers && !TestUser.IsIn(user))
         {
             throw Faults.CannotForwardUser(options.EndPoint);
         }
@@ -35,7 +36,7 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
             throw Faults.Unavailable($"Another server has taken the place of {options.EndPoint}.", mayHaveExecuted: false);
         }
 
-        var caller = setup.Credentials?.Caller ?? CallerTerms.None;
+        var caller = setup.Caller ?? CallerTerms.None;
         var extension = new FrameExtension
         {
             TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,

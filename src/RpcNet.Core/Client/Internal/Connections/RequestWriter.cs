@@ -85,14 +85,11 @@ internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptio
         return snapshot.TryLend(marshaller, SerializerOf(method), settings.Compression, settings.MessageLimit.Bytes);
     }
 
-    /// <exception cref="RpcFaultException">The call must ask for a slot before it sends this many bytes.</exception>
-    public void ThrowIfUninvited(RpcMethod method, in CallSetup setup, int bytes)
+    /// <summary>Whether the call must ask for a slot before it sends this many bytes.</summary>
+    public bool MustAskFirst(RpcMethod method, in CallSetup setup, int bytes)
     {
         var isUninvited = setup.Slot is null or { OnlyAsks: false, IsInvited: false };
-        if (bytes > MaxUninvitedBytes && isUninvited && settings.Peer.Slots?.Limits(method) == true)
-        {
-            throw SlotTickets.CreateFault("The call asks for a slot before it's sent.", new SlotTicket(SlotTickets.AskFirst));
-        }
+        return bytes > MaxUninvitedBytes && isUninvited && settings.Peer.Slots?.Limits(method) == true;
     }
 
     /// <summary>Returns what the caller gets when its stream of items can't be sent.</summary>

@@ -1,5 +1,6 @@
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Queues;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -26,7 +27,17 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
         }
     }
 
-    /// <summary>Returns what the caller gets for a FAULT.</summary>
+    /// <summary>Returns null unless a FAULT only tells the call to wait, or to ask in another way.</summary>
+    /// <param name="sent">What the request has said about its slot.</param>
+    public static SlotTicket? ReadTicket(in FrameHeader header, in FrameExtension extension, SlotRequest? sent)
+    {
+        var isIssued = extension is { Ticket: < SlotTickets.None, Slot: not null };
+        var needsArguments = extension.Ticket == SlotTickets.NeedsArguments && sent is { OnlyAsks: true };
+        var hasRun = !header.Flags.HasFlag(FrameFlags.NotExecuted);
+        return (isIssued || needsArguments) && !hasRun ? SlotTicket.Read(extension.Ticket, extension.Slot) : null;
+    }
+
+    /// <summary>Returns what the caller gets for any other FAULT.</summary>
     public RpcFaultException ReadFault(RpcMethod method, in FrameHeader header, in FrameExtension extension) =>
         DeclaredErrors.Restore(method, Faults.ToException(header, extension), options.SerializerOf(method));
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Queues;
 using RpcNet.Serialization;
 using RpcNet.Transports;
 
@@ -29,6 +30,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     /// <summary>The fault of a recall, or the error of the input as it was thrown. See <see cref="FindOwnFailure"/>.</summary>
     private volatile Exception? _failure;
+    private SlotTicket? _ticket;
     private long _itemBytes;
     private bool _completed;
     private bool _disposed;
@@ -63,7 +65,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     public IDisposable? ConnectionLease { get; set; }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static async ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
+    public static async ValueTask<AttemptResult<TResponse>> UnaryAsync<TRequest, TResponse>(
         StreamCalls calls,
         IStreamOverflow overflow,
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -102,7 +104,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
     }
 
-    public static async ValueTask<TOutput> ClientStreamingAsync<TRequest, TInput, TOutput>(
+    public static async ValueTask<AttemptResult<TOutput>> ClientStreamingAsync<TRequest, TInput, TOutput>(
         StreamAttempt call, RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input)
     {
         await using (call.ConfigureAwait(false))
@@ -113,7 +115,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     }
 
     /// <summary>The response stream of a call. The call ends when its enumeration ends.</summary>
-    public static async IAsyncEnumerable<TOutput> StreamAsync<TRequest, TInput, TOutput>(
+    public static async IAsyncEnumerable<AttemptResult<TOutput>> StreamAsync<TRequest, TInput, TOutput>(
         Func<ValueTask<StreamAttempt>> open,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
@@ -123,7 +125,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         await using (call.ConfigureAwait(false))
         {
             await call.SendAsync(method, request, input).ConfigureAwait(false);
-            while (true)
+            while (call._ticket is null)
             {
                 // A call that was cancelled or has expired ends even if items are still buffered.
                 if (call._lifetime.Token.IsCancellationRequested)
@@ -139,7 +141,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
                 if (frame.Header.Type == FrameType.Item)
                 {
-                    yield return call._responses.ReadItem(method.Output, call._reader, frame, method, ref call._itemBytes);
+                    yield return new(call._responses.ReadItem(method.Output, call._reader, frame, method, ref call._itemBytes));
                 }
                 else if (call.HandleControlFrame(frame))
                 {
@@ -147,6 +149,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 }
             }
         }
+
+        yield return AttemptResult<TOutput>.Of(call._ticket);
     }
 
     /// <summary>Ends the call with Unavailable. May be called from any thread.</summary>
@@ -217,7 +221,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
         else
         {
             await SendRequestAsync(method.Request, request, FrameFlags.None).ConfigureAwait(false);
-            _sending = SendItemsAsync(input, method.Input);
+            if (_ticket is null)
+            {
+                _sending = SendItemsAsync(input, method.Input);
+            }
         }
     }
 
@@ -230,6 +237,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
         try
         {
             var message = serialized ?? _requests.Serialize(_method, marshaller, request, _setup, buffer!);
+            if (_requests.MustAskFirst(_method, _setup, message.Payload.Length))
+            {
+                _ticket = new SlotTicket(SlotTickets.AskFirst);
+                return default;
+            }
+
             AppendRequest(message, _requests.SerializerOf(_method), flags | _requests.StateForm(_method));
         }
         catch (Exception e) when (e.IsOutOfMemory())
@@ -243,7 +256,6 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>Sends nothing yet, so a call that fails here hasn't run.</summary>
     private void AppendRequest(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
     {
-        _requests.ThrowIfUninvited(_method, _setup, message.Payload.Length);
         using var extension = new PooledBufferWriter();
         flags |= _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
         _writer.AppendVarInt(StreamType.Call);
@@ -293,9 +305,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
     }
 
-    private async ValueTask<T> ReadSingleAsync<T>(RpcMarshaller<T> marshaller)
+    private async ValueTask<AttemptResult<T>> ReadSingleAsync<T>(RpcMarshaller<T> marshaller)
     {
-        while (true)
+        while (_ticket is null)
         {
             var frame = await ReadFrameAsync().ConfigureAwait(false);
             if (frame.Header.Type == FrameType.Response)
@@ -303,7 +315,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 _completed = true;
                 _lifetime.ThrowIfExpired();
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
-                return _responses.ReadMessage(marshaller, frame.Header.Flags, frame.Payload, _method);
+                return new(_responses.ReadMessage(marshaller, frame.Header.Flags, frame.Payload, _method));
             }
 
             if (HandleControlFrame(frame))
@@ -311,6 +323,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 throw CreateNoResponseFault();
             }
         }
+
+        return AttemptResult<T>.Of(_ticket);
     }
 
     /// <summary>Handles a frame that carries no item. Returns true when it ends the stream.</summary>
@@ -333,16 +347,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
                 return true;
             case FrameType.Fault:
-                var fault = Fault(frame);
-
-                // If the input failed or the caller cancelled, the server only reports the cancellation that followed.
-                if (FindOwnFailure() is { } failure)
-                {
-                    throw failure;
-                }
-
-                _lifetime.ThrowIfEnded(fault.MayHaveExecuted);
-                throw fault;
+                HandleFault(frame);
+                return false;
             default:
                 return false;
         }
@@ -393,12 +399,22 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private RpcFaultException CreateNoResponseFault() =>
         new(RpcStatusCode.Internal, $"The server ended {_method.FullName} without a response.");
 
-    private RpcFaultException Fault(in Frame frame)
+    /// <summary>Throws, unless the frame has a ticket.</summary>
+    private void HandleFault(in Frame frame)
     {
         _completed = true;
         var extension = ResponseReader.ReadExtension(frame.Extension);
         _setup.Deliver(extension);
-        return _responses.ReadFault(_method, frame.Header, extension);
+
+        // If the input failed or the caller cancelled, the server only reports the cancellation that followed.
+        if (FindOwnFailure() is { } failure)
+        {
+            throw failure;
+        }
+
+        _lifetime.ThrowIfEnded(mayHaveExecuted: !frame.Header.Flags.HasFlag(FrameFlags.NotExecuted));
+        _ticket = ResponseReader.ReadTicket(frame.Header, extension, _setup.Slot)
+            ?? throw _responses.ReadFault(_method, frame.Header, extension);
     }
 
     /// <summary>Returns what the caller gets if the call was recalled or its input has failed; otherwise null.</summary>

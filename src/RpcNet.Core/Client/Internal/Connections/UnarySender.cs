@@ -26,7 +26,7 @@ internal sealed class UnarySender(
         IStreamOverflow overflow,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
-        out ValueTask<TResponse> response,
+        out ValueTask<AttemptResult<TResponse>> response,
         out bool tookSlot)
     {
         response = default;

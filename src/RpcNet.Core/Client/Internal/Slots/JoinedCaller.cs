@@ -16,6 +16,8 @@ internal sealed class JoinedCaller(RpcEndpoint issuer, SlotTicket ticket, RpcMet
     public CallerTerms TermsFor(RpcEndpoint server, bool usesPass, bool mayRenew) =>
         new(ticket.User, server == issuer ? _pass : SlotTickets.None, usesPass, mayRenew);
 
+    public bool HasPassFor(RpcEndpoint server) => server == issuer && _pass != SlotTickets.None;
+
     /// <summary>Whether the call can go back to the issuer if this server rejects its credentials.</summary>
     public bool CanReturnFrom(RpcEndpoint server)
     {

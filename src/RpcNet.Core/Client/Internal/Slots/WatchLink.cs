@@ -36,7 +36,10 @@ internal sealed class WatchLink(RpcEndpoint server, SlotTicket ticket) : SlotLin
             var messages = lease.Subchannel.InvokeStreaming(SlotTickets.Watch, Ticket.Id, _unsent.Reader.ReadAllAsync(), setup, default);
             await foreach (var message in messages.ConfigureAwait(false))
             {
-                receive(message);
+                if (message.Ticket is null)
+                {
+                    receive(message.Value);
+                }
             }
         }
         catch (Exception e) when (e is RpcFaultException or ObjectDisposedException)

@@ -6,7 +6,7 @@ using RpcNet.Queues;
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// Sends attempts to one server, below the filters. It chooses a connection, and waits for one or for room on it. It owns
+/// Sends attempts to one server. It chooses a connection, and waits for one or for room on it. It owns
 /// only the order in which the connections take turns.
 /// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
@@ -24,7 +24,7 @@ internal sealed class DirectSender(
 
     private bool IsAdditional => connectors != main;
 
-    public ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
+    public ValueTask<AttemptResult<TResponse>> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         in CallSetup setup,
@@ -50,7 +50,7 @@ internal sealed class DirectSender(
             {
                 // An ask that finds another server on the connection says nothing against the request. The call goes on.
                 var hasLostServer = setup.Slot is { OnlyAsks: true } && e is RpcFaultException { Origin: FaultOrigin.Connection };
-                return ValueTask.FromException<TResponse>(hasLostServer ? e : Faults.RequestFailure(method, e));
+                return ValueTask.FromException<AttemptResult<TResponse>>(hasLostServer ? e : Faults.RequestFailure(method, e));
             }
         }
 
@@ -58,7 +58,7 @@ internal sealed class DirectSender(
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static async ValueTask<TResponse> SendUnaryInPlaceAsync<TRequest, TResponse>(
+    private static async ValueTask<AttemptResult<TResponse>> SendUnaryInPlaceAsync<TRequest, TResponse>(
         ForwardedCalls places, RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, CancellationToken token)
     {
         using var place = places.Enter();
@@ -67,7 +67,7 @@ internal sealed class DirectSender(
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private async ValueTask<TResponse> SendUnaryWhenReadyAsync<TRequest, TResponse>(
+    private async ValueTask<AttemptResult<TResponse>> SendUnaryWhenReadyAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
@@ -121,19 +121,12 @@ internal sealed class DirectSender(
         in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
-        out ValueTask<TResponse> response,
+        out ValueTask<AttemptResult<TResponse>> response,
         out bool tookSlot)
     {
         // Set first, because the overflow may name another connection.
-        var previous = setup.Context?.Connection;
-        setup.Context?.Connection = connection;
-        var hasStarted = connection.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
-        if (!hasStarted)
-        {
-            setup.Context?.Connection = previous;
-        }
-
-        return hasStarted;
+        setup.Received?.Connection = connection.Transport;
+        return connection.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
     }
 
     /// <summary>Opens the stream of an attempt.</summary>
@@ -144,9 +137,10 @@ internal sealed class DirectSender(
         {
             setup = setup with { HasPlace = place is not null };
             var connection = await (place?.Sender ?? this).GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-            setup.Context?.Connection = connection;
+            setup.Received?.Connection = connection.Transport;
             var attempt = await connection.Streams.OpenAsync(method, setup, overflow, cancellationToken).ConfigureAwait(false);
             attempt.Place = place;
+            setup.Received?.OnOpened?.Invoke(setup.Received.Connection!);
             return attempt;
         }
         catch

@@ -4,7 +4,7 @@ using RpcNet.Queues;
 namespace RpcNet.Client.Internal;
 
 /// <summary>Sends attempts to one server. All members may be called concurrently.</summary>
-internal interface ISubchannel : IAttemptTarget
+internal interface ISubchannel
 {
     /// <summary>Whether a connection is ready for calls.</summary>
     bool IsConnected { get; }
@@ -38,6 +38,19 @@ internal interface ISubchannel : IAttemptTarget
 
     /// <summary>Whether the server has said that it's unhealthy, on each open connection. False without a connection.</summary>
     bool IsUnhealthy => false;
+
+    /// <summary>Sends one attempt. Await the result exactly once.</summary>
+    /// <param name="timeout">The time until the setup's deadline, which saves reading the clock.</param>
+    ValueTask<AttemptResult<TResponse>> InvokeUnaryAsync<TRequest, TResponse>(
+        RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken);
+
+    ValueTask<AttemptResult<TOutput>> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, CallSetup setup,
+        CancellationToken cancellationToken);
+
+    IAsyncEnumerable<AttemptResult<TOutput>> InvokeStreaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, CallSetup setup,
+        CancellationToken cancellationToken);
 
     /// <summary>Sets what to call when <see cref="IsUnhealthy"/> may have changed, before the first connection.</summary>
     void WatchHealth(Action changed)

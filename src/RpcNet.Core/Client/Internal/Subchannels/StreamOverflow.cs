@@ -296,7 +296,7 @@ internal sealed partial class StreamOverflow(
         {
             try
             {
-                setup.Context?.Connection = Connection;
+                setup.Received?.Connection = Connection.Transport;
                 var attempt = await Connection.Streams.OpenEnteredAsync(method, setup, cancellationToken).ConfigureAwait(false);
                 attempt.ConnectionLease = Lease;
                 return attempt;

@@ -18,7 +18,6 @@ internal sealed class Subchannel : ISubchannel
     private readonly ForwardedCalls _forwarded;
     private readonly ForwardedCalls _builtIn;
     private readonly StreamOverflow _overflow;
-    private readonly FilteredSender _filtered;
 
     /// <param name="transport">The QUIC engine.</param>
     /// <param name="options">Options for one server (<see cref="RpcChannelOptions.For"/>).</param>
@@ -57,10 +56,8 @@ internal sealed class Subchannel : ISubchannel
 
         _overflow = new StreamOverflow(_connectors, options, createAdditional, time, logger);
         Sender = new DirectSender(options.EndPoint, _connectors, (main ?? this)._connectors, _forwarded, _builtIn, _overflow, time);
-        _filtered = new FilteredSender(options, Sender);
     }
 
-    /// <summary>Takes the attempts that have passed the filters.</summary>
     public DirectSender Sender { get; }
 
     public TimeProvider Time { get; }
@@ -99,33 +96,32 @@ internal sealed class Subchannel : ISubchannel
 
     private List<Subchannel> Additional => [.. _forwarded.Additional, .. _builtIn.Additional, .. _overflow.Additional];
 
-    public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+    public ValueTask<AttemptResult<TResponse>> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
-        _filtered.AppliesTo(method)
-            ? _filtered.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
-            : Sender.SendUnaryAsync(method, request, setup, timeout, cancellationToken);
+        Sender.SendUnaryAsync(method, request, setup, timeout, cancellationToken);
 
-    public ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+    public async ValueTask<AttemptResult<TOutput>> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
         CallSetup setup,
-        CancellationToken cancellationToken) =>
-        _filtered.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken);
+        CancellationToken cancellationToken)
+    {
+        var attempt = await Sender.OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
+        return await StreamAttempt.ClientStreamingAsync(attempt, method, request, input).ConfigureAwait(false);
+    }
 
-    public IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+    public IAsyncEnumerable<AttemptResult<TOutput>> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
         CancellationToken cancellationToken) =>
-        _filtered.AppliesTo(method)
-            ? _filtered.InvokeStreaming(method, request, input, setup, cancellationToken)
-            : StreamAttempt.StreamAsync(() => Sender.OpenStreamAsync(method, setup, cancellationToken), method, request, input);
+        StreamAttempt.StreamAsync(() => Sender.OpenStreamAsync(method, setup, cancellationToken), method, request, input);
 
     public void WatchHealth(Action changed) => Array.ForEach(_connectors, c => c.HealthChanged = changed);
 

@@ -28,14 +28,20 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken)
     {
         var setup = SetupOf(options) with { Owner = new SubchannelInvoker(subchannel) { Yields = true } };
-        var items = subchannel.InvokeStreaming(method, request, input, setup, cancellationToken);
+        var items = subchannel.InvokeStreaming(method, request, input, setup, cancellationToken).Select(GetAnswer);
         return subchannel.Telemetry is { IsEnabled: true } telemetry
             ? telemetry.MeasureStreamAsync(method, items, static (items, _) => items, CancellationToken.None)
             : items;
     }
 
-    private ValueTask<T> MeasureAsync<T>(RpcMethod method, Func<ValueTask<T>> call) =>
-        subchannel.Telemetry is { IsEnabled: true } telemetry ? telemetry.MeasureAsync(method, call, static (call, _) => call()) : call();
+    private static T GetAnswer<T>(AttemptResult<T> result) => result.Ticket is null ? result.Value : throw SlotTickets.CreateRefusal();
+
+    private static async ValueTask<T> SendAsync<T>(Func<ValueTask<AttemptResult<T>>> send) => GetAnswer(await send().ConfigureAwait(false));
+
+    private ValueTask<T> MeasureAsync<T>(RpcMethod method, Func<ValueTask<AttemptResult<T>>> send) =>
+        subchannel.Telemetry is { IsEnabled: true } telemetry
+            ? telemetry.MeasureAsync(method, send, static (send, _) => SendAsync(send))
+            : SendAsync(send);
 
     private CallSetup SetupOf(RpcCallOptions? options) =>
         new(this, CallDeadline.After(options?.Timeout, subchannel.Time), options?.Metadata, Received: null);

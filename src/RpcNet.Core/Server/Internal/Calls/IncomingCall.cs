@@ -15,6 +15,9 @@ internal abstract class IncomingCall
     /// <summary>It belongs to the steps of admission. A door only fills in what the request says.</summary>
     public AdmissionState Admission;
 
+    /// <summary>It belongs to the dispatcher.</summary>
+    public ServerSpan Span;
+
     private IDisposable? _deadlineWatch;
     private object? _service;
 
@@ -198,6 +201,7 @@ internal abstract class IncomingCall
         NullMember = null;
         SlotTerms = default;
         Admission = default;
+        Span = default;
         Method = null!;
         Serializer = null!;
         Metadata = null;

@@ -129,15 +129,17 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
     {
         var started = time.GetTimestamp();
         var method = call.Method.Descriptor;
-        var activity = RpcTelemetry.StartServer(method, call.RemoteEndPoint, call.Trace.Parent, call.Trace.State, call.Trace.Baggage, logger);
-        var fault = await RunAsync(call, activity is null ? started : time.GetTimestamp()).ConfigureAwait(false);
+        call.Span.Begin(call, logger);
+        var fault = await RunAsync(call, call.Span.HasActivity ? time.GetTimestamp() : started).ConfigureAwait(false);
         if (fault is { SlotTicket: not SlotTickets.None })
         {
             // The call only waits. It's measured where it runs.
-            RpcTelemetry.EndUnmeasured(activity, logger);
+            call.Span.Discard();
             return fault;
         }
 
+        call.Span.Confirm(call, logger);
+        var activity = call.Span.Take();
         TimeSpan? duration = fault is not null && call.Progress.IsRefusal(fault, method) ? null : time.GetElapsedTime(started);
 
         // The local door answers with JSON, which has no rule about null members.
@@ -186,6 +188,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                 fault ??= await admission.EnterAsync(call).ConfigureAwait(false);
                 if (fault is null)
                 {
+                    call.Span.Confirm(call, logger);
                     call.Progress = CallProgress.Filtering;
                     await method.Pipeline(call.Context!).ConfigureAwait(false);
                     fault = DeadlineFault(call) ?? ExpirationFault(call);
@@ -193,9 +196,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 
                 // A result or a declared error may read scoped services while it's serialized, as a lazy query does.
                 fault ??= SerializeResponse(call);
+                call.Context?.Complete(fault);
             }
             catch (Exception e)
             {
+                call.Context?.Complete(e);
                 fault = ToFault(call, e);
             }
             finally

@@ -28,7 +28,7 @@ internal sealed class ServerWaits(TimeProvider time, ILogger logger)
 
     private async ValueTask<RpcFaultException?> WaitAsync(IncomingCall call, ValueTask<RpcFaultException?> entering)
     {
-        var wait = new CallWait(call.Method.Descriptor, isAtClient: false, time, logger);
+        var wait = new CallWait(call.Method.Descriptor, isAtClient: false, time, logger, call.Span.FindParentOfWait(call));
         RpcFaultException? fault = null;
         try
         {

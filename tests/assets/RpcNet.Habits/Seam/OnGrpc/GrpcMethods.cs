@@ -9,6 +9,8 @@ internal sealed class GrpcMethods : IServiceMethodProvider<GrpcShop>
 {
     public static Method<string, string> Ask { get; } = Create<string, string>(MethodType.Unary, "Ask");
 
+    public static Method<string, string> LookUp { get; } = Create<string, string>(MethodType.Unary, "LookUp");
+
     public static Method<Order, string> Place { get; } = Create<Order, string>(MethodType.Unary, "Place");
 
     public static Method<string, IEnumerable<string>> List { get; } =
@@ -21,6 +23,7 @@ internal sealed class GrpcMethods : IServiceMethodProvider<GrpcShop>
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcShop> context)
     {
         context.AddUnaryMethod(Ask, [], (shop, question, call) => shop.Plan.Ask(question, GrpcCall.Of(call)));
+        context.AddUnaryMethod(LookUp, [], (shop, question, call) => shop.Plan.Ask(question, GrpcCall.Of(call)));
         context.AddUnaryMethod(Place, [], (shop, order, call) => shop.Plan.Place(order, GrpcCall.Of(call)));
         context.AddUnaryMethod(List, [], (shop, _, call) => Task.FromResult(shop.Plan.List(GrpcCall.Of(call))));
         context.AddClientStreamingMethod(

@@ -10,6 +10,9 @@ internal sealed record GrpcShopClient(CallInvoker Invoker) : IShop
     public Task<string> AskAsync(string question, CancellationToken token) =>
         Invoker.AsyncUnaryCall(GrpcMethods.Ask, null, CreateOptions(token), question).ResponseAsync;
 
+    public Task<string> LookUpAsync(string question, CancellationToken token) =>
+        Invoker.AsyncUnaryCall(GrpcMethods.LookUp, null, CreateOptions(token), question).ResponseAsync;
+
     public Task<string> PlaceAsync(Order order, CancellationToken token) =>
         Invoker.AsyncUnaryCall(GrpcMethods.Place, null, CreateOptions(token), order).ResponseAsync;
 

@@ -1,5 +1,6 @@
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
+using Grpc.Net.Client.Configuration;
 using Grpc.Net.ClientFactory;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -21,7 +22,11 @@ internal sealed class GrpcStage : Stage
         var client = services
             .AddGrpcClient<GrpcShopClient>(name ?? "shop", options => options.Address = new($"http://{server.Address}"))
             .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { UseProxy = false })
-            .ConfigureChannel(channel => channel.UnsafeUseInsecureChannelCallCredentials = true);
+            .ConfigureChannel(channel =>
+            {
+                channel.UnsafeUseInsecureChannelCallCredentials = true;
+                channel.ServiceConfig = new() { MethodConfigs = { CreateRetries() } };
+            });
         services.AddKeyedTransient<IShop>(
             name, (scope, _) => scope.GetRequiredService<GrpcClientFactory>().CreateClient<GrpcShopClient>(client.Name));
         foreach (var filter in plan.Filters)
@@ -46,6 +51,19 @@ internal sealed class GrpcStage : Stage
 
     public override Exception CreateFault(RpcStatusCode status) =>
         new RpcException(new Status((StatusCode)status, "The shop says no."));
+
+    private static MethodConfig CreateRetries() => new()
+    {
+        Names = { new() { Service = GrpcMethods.LookUp.ServiceName, Method = GrpcMethods.LookUp.Name } },
+        RetryPolicy = new()
+        {
+            MaxAttempts = 4,
+            InitialBackoff = TimeSpan.FromMilliseconds(50),
+            MaxBackoff = TimeSpan.FromSeconds(1),
+            BackoffMultiplier = 2,
+            RetryableStatusCodes = { StatusCode.Unavailable },
+        },
+    };
 
     private static void AddServer(IServiceCollection services, ServerPlan plan)
     {

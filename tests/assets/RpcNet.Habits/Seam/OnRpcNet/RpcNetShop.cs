@@ -4,6 +4,8 @@ internal sealed class RpcNetShop(ServerPlan plan, IServiceProvider services, IRp
 {
     public Task<string> AskAsync(string question, CancellationToken token) => plan.Ask(question, GetCall(token));
 
+    public Task<string> LookUpAsync(string question, CancellationToken token) => AskAsync(question, token);
+
     public Task<string> PlaceAsync(Order order, CancellationToken token) => plan.Place(order, GetCall(token));
 
     public Task<IEnumerable<string>> ListAsync(CancellationToken token) => Task.FromResult(plan.List(GetCall(token)));

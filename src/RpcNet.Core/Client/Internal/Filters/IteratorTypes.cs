@@ -1,0 +1,59 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>Tells from a message's declaration whether it can have a sequence that gives its items only once.</summary>
+internal static class IteratorTypes
+{
+    private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>A generic class can lead to ever new types.</summary>
+    private const int MaxTypes = 1000;
+
+    public static bool AreWithin(Type message)
+    {
+        var seen = new HashSet<Type> { message };
+        var unread = new Stack<Type>(seen);
+        while (unread.TryPop(out var type))
+        {
+            if (MayBeIterator(type) || seen.Count > MaxTypes)
+            {
+                return true;
+            }
+
+            foreach (var part in ListParts(type).Where(seen.Add))
+            {
+                unread.Push(part);
+            }
+        }
+
+        return false;
+    }
+
+    private static bool IsOfPlatform(Type type) => type.Namespace?.Split('.')[0] is "System";
+
+    /// <summary>An abstract class or an interface of the application can stand for any class.</summary>
+    private static bool MayBeIterator(Type type) => type == typeof(IEnumerable)
+        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IEnumerable<>))
+        || (type.IsAbstract && !IsOfPlatform(type));
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The generator keeps the fields of messages.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The generator keeps the fields of messages.")]
+    private static List<Type> ListParts(Type type)
+    {
+        List<Type> parts = [.. type.GenericTypeArguments];
+        if (type.GetElementType() is { } element)
+        {
+            parts.Add(element);
+        }
+
+        for (var owner = type; owner is not null; owner = owner.BaseType)
+        {
+            parts.AddRange(IsOfPlatform(owner) ? owner.GenericTypeArguments : owner.GetFields(OwnFields).Select(static f => f.FieldType));
+        }
+
+        return parts;
+    }
+}

@@ -1,0 +1,64 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Security.Claims;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RpcNet.Hosting.Clients;
+
+/// <summary>
+/// SignalR's IHubFilter that tells the scope of each hub its user. SignalR's public types are found by name, because a worker may lack
+/// ASP.NET Core. With Native AOT there's no such filter.
+/// </summary>
+[SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives a class from it.")]
+[UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Add does nothing where code can't be generated.")]
+[UnconditionalSuppressMessage("Trimming", "IL2060", Justification = "SignalR itself uses these types and members.")]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "SignalR itself uses these types and members.")]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "SignalR itself uses these types and members.")]
+internal class HubScopes : DispatchProxy
+{
+    private const string SignalR = "Microsoft.AspNetCore.SignalR";
+    private const string InSignalR = $", {SignalR}.Core";
+
+    private static readonly PropertyInfo? User = Type.GetType($"{SignalR}.HubCallerContext{InSignalR}")?.GetProperty("User");
+
+    private static readonly (PropertyInfo? Services, PropertyInfo? Caller) Invocation =
+        Describe(Type.GetType($"{SignalR}.HubInvocationContext{InSignalR}"));
+
+    private static readonly (PropertyInfo? Services, PropertyInfo? Caller) Lifetime =
+        Describe(Type.GetType($"{SignalR}.HubLifetimeContext{InSignalR}"));
+
+    /// <summary>Adds the filter to all hubs, once.</summary>
+    public static void Add(IServiceCollection services)
+    {
+        var isAdded = services.Any(static entry => entry.ServiceType == typeof(HubScopes));
+        if (RuntimeFeature.IsDynamicCodeSupported && !isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
+        {
+            typeof(HubScopes).GetMethod(nameof(AddTo), BindingFlags.NonPublic | BindingFlags.Static)!
+                .MakeGenericMethod(options).Invoke(obj: null, [services]);
+        }
+    }
+
+    /// <summary>Each method of the filter takes a context first, and the next delegate last.</summary>
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        var context = args![0]!;
+        var (services, caller) = Invocation.Services!.DeclaringType!.IsInstanceOfType(context) ? Invocation : Lifetime;
+        ScopeOwner.ClaimForHub((IServiceProvider)services!.GetValue(context)!, (ClaimsPrincipal?)User!.GetValue(caller!.GetValue(context)));
+        var next = args[^1]!;
+        return next.GetType().GetMethod(nameof(Action.Invoke))!.Invoke(next, BindingFlags.DoNotWrapExceptions, null, args[..^1], null);
+    }
+
+    private static (PropertyInfo? Services, PropertyInfo? Caller) Describe(
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicProperties)] Type? context) =>
+        (context?.GetProperty("ServiceProvider"), context?.GetProperty("Context"));
+
+    private static void AddTo<TOptions>(IServiceCollection services)
+        where TOptions : class
+    {
+        var filterType = Type.GetType($"{SignalR}.IHubFilter{InSignalR}")!;
+        var addFilter = Type.GetType($"{SignalR}.HubOptionsExtensions{InSignalR}")!.GetMethod("AddFilter", [typeof(TOptions), filterType])!;
+        services.AddSingleton(_ => (HubScopes)Create(filterType, typeof(HubScopes)));
+        services.AddOptions<TOptions>().Configure<HubScopes>((options, filter) => addFilter.Invoke(obj: null, [options, filter]));
+    }
+}
