@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace RpcNet;
@@ -12,30 +11,35 @@ namespace RpcNet;
 /// </summary>
 public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMetadataValue>>
 {
-    private readonly List<KeyValuePair<string, RpcMetadataValue>> _entries;
     private readonly bool _frozen;
+
+    /// <summary>Entries are only ever added, so a snapshot can share the array.</summary>
+    private KeyValuePair<string, RpcMetadataValue>[] _entries;
     private RpcMetadata? _snapshot;
 
     /// <summary>Creates an empty collection.</summary>
     public RpcMetadata()
-        : this(frozen: false)
+        : this([], count: 0, frozen: false)
     {
     }
 
-    private RpcMetadata(bool frozen)
+    private RpcMetadata(KeyValuePair<string, RpcMetadataValue>[] entries, int count, bool frozen)
     {
-        _entries = [];
+        _entries = entries;
+        Count = count;
         _frozen = frozen;
     }
 
     /// <summary>An empty collection that can't be changed.</summary>
-    public static RpcMetadata Empty { get; } = new(frozen: true);
+    public static RpcMetadata Empty { get; } = new([], count: 0, frozen: true);
 
     /// <inheritdoc/>
-    public int Count => _entries.Count;
+    public int Count { get; private set; }
 
     /// <summary>The keys that a server leaves out when it sends a fault with these trailers; null for none.</summary>
     internal HashSet<string>? WithheldKeys { get; set; }
+
+    private ArraySegment<KeyValuePair<string, RpcMetadataValue>> Entries => new(_entries, 0, Count);
 
     /// <summary>The first value of a key; null if there is none, or if it's binary.</summary>
     public string? this[string key] => TryGet(key, out var value) ? value.Text : null;
@@ -55,7 +59,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
     /// <summary>Finds the first value of a key.</summary>
     public bool TryGet(string key, [MaybeNullWhen(false)] out RpcMetadataValue value)
     {
-        foreach (var entry in _entries)
+        foreach (var entry in Entries)
         {
             if (string.Equals(entry.Key, key, StringComparison.OrdinalIgnoreCase))
             {
@@ -72,7 +76,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
     public int GetByteCount()
     {
         var total = 0;
-        foreach (var (key, value) in _entries)
+        foreach (var (key, value) in Entries)
         {
             total += key.Length + value.ByteCount + 8;
         }
@@ -81,7 +85,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
     }
 
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<string, RpcMetadataValue>> GetEnumerator() => _entries.GetEnumerator();
+    public IEnumerator<KeyValuePair<string, RpcMetadataValue>> GetEnumerator() => Entries.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
@@ -93,13 +97,11 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             return first == Empty ? second : first;
         }
 
-        var both = new RpcMetadata();
-        both._entries.AddRange(first._entries.Where(entry => !second.TryGet(entry.Key, out _)));
-        both._entries.AddRange(second._entries);
-        return both;
+        KeyValuePair<string, RpcMetadataValue>[] both = [.. first.Where(entry => !second.TryGet(entry.Key, out _)), .. second];
+        return new RpcMetadata(both, both.Length, frozen: false);
     }
 
-    /// <summary>Returns the entries as they are now. The result must not be changed.</summary>
+    /// <summary>Returns the entries as they are now. The result can't be changed.</summary>
     internal RpcMetadata TakeSnapshot()
     {
         if (Count == 0)
@@ -107,27 +109,18 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             return Empty;
         }
 
-        // Entries are only ever added, so the count shows a change.
         if (_snapshot is { } last && last.Count == Count)
         {
             return last;
         }
 
-        var snapshot = new RpcMetadata();
-        snapshot._entries.AddRange(_entries);
-        var hasBytes = false;
-        foreach (ref var entry in CollectionsMarshal.AsSpan(snapshot._entries))
-        {
-            if (entry.Value.IsBinary)
-            {
-                entry = new(entry.Key, new RpcMetadataValue(entry.Value.Bytes.ToArray()));
-                hasBytes = true;
-            }
-        }
-
         // Bytes can change in place.
-        _snapshot = hasBytes ? null : snapshot;
-        return snapshot;
+        return Array.Exists(_entries, static entry => entry is { Key: not null, Value.IsBinary: true })
+            ? new RpcMetadata([.. this.Select(CopyBytes)], Count, frozen: true)
+            : _snapshot = new RpcMetadata(_entries, Count, frozen: true);
+
+        static KeyValuePair<string, RpcMetadataValue> CopyBytes(KeyValuePair<string, RpcMetadataValue> entry) =>
+            entry.Value.IsBinary ? new(entry.Key, new RpcMetadataValue(entry.Value.Bytes.ToArray())) : entry;
     }
 
     private void Add(string key, RpcMetadataValue value)
@@ -160,7 +153,13 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             throw new ArgumentException($"'{key}': binary values, and only they, have keys that end in \"-bin\".", nameof(key));
         }
 
-        _entries.Add(new(key, value));
+        if (Count == _entries.Length)
+        {
+            Array.Resize(ref _entries, Math.Max(2, 2 * Count));
+        }
+
+        _entries[Count] = new(key, value);
+        Count++;
     }
 }
 
