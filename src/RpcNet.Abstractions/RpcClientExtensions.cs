@@ -4,8 +4,8 @@ namespace RpcNet;
 
 /// <summary>Sets call options for clients. Options add up.</summary>
 /// <remarks>
-/// On a decorator, the options reach the clients of the same contract that it calls. A mock ignores them. For both, the variable must
-/// have the type of the interface. With Native AOT, a decorator must implement <see cref="IRpcClient{TService}"/>.
+/// A mock ignores them. They can't pass through a decorator, so it must implement <see cref="IRpcClient{TService}"/>, or these methods
+/// throw. An object counts as a decorator if its fields lead to a client or to an <see cref="IServiceProvider"/>, and always with Native AOT.
 /// </remarks>
 public static class RpcClientExtensions
 {
@@ -25,9 +25,15 @@ public static class RpcClientExtensions
             return client;
         }
 
-        return client is IRpcClient<TService> generated
-            ? generated.WithCallOptions(RpcCallOptions.Add(generated.CallOptions, options))
-            : OptionsProxy.Wrap(client, options);
+        if (client is IRpcClient<TService> generated)
+        {
+            return generated.WithCallOptions(RpcCallOptions.Add(generated.CallOptions, options));
+        }
+
+        return !HeldClients.MayBeIn(client) ? client : throw new ArgumentException(
+            $"Call options can't reach the client behind {client.GetType().Name}. Set them on that client, or implement "
+            + $"IRpcClient<{typeof(TService).Name}> and pass them on.",
+            nameof(client));
     }
 
     /// <summary>

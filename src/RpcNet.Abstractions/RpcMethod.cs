@@ -71,9 +71,6 @@ public abstract class RpcMethod
     /// <summary>Unstated without a contract, where a tuple or raw bytes can stand for several arguments.</summary>
     internal ArgumentForm ArgumentForm { get; private protected init; }
 
-    /// <summary>The interface that has the method; null unless it belongs to a contract.</summary>
-    internal Type? Contract { get; set; }
-
     /// <summary>The serializer of a method whose marshallers have a format of their own; null for that of the channel.</summary>
     internal IRpcSerializer? Serializer { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed class IteratorItems
 
     private ConditionalWeakTable<object, Lazy<Array>>? _items;
 
+    /// <summary>The set that this thread has passed to <see cref="Use"/>, if any.</summary>
+    public static HashSet<IEnumerable>? Written => _written;
+
     /// <summary>Returns what a codec enumerates for a sequence.</summary>
     public static IEnumerable<T> Of<T>(IEnumerable<T> sequence)
     {
@@ -32,6 +35,10 @@ internal sealed class IteratorItems
 
         return items.Cast<T>();
     }
+
+    /// <summary>Reads an iterator whose items are kept once more, and returns whether it gives equal ones.</summary>
+    public bool IsRepeatable(IEnumerable iterator) =>
+        _items?.TryGetValue(iterator, out var kept) == true && kept.Value.Cast<object>().SequenceEqual(iterator.Cast<object>());
 
     /// <summary>Applies to the messages that this thread writes, until the result is disposed.</summary>
     /// <param name="written">Gets the iterators of those messages that have items.</param>

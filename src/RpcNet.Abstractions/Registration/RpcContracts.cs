@@ -21,7 +21,6 @@ public static class RpcContracts
         foreach (var method in contract.Methods)
         {
             method.BindTo(scope);
-            method.Contract ??= typeof(TService);
         }
 
         Registered<TService>.Contract = contract;

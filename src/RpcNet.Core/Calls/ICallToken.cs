@@ -3,11 +3,17 @@ namespace RpcNet;
 /// <summary>The source of one call's bearer token. All members may be called concurrently.</summary>
 internal interface ICallToken
 {
-    /// <summary>
-    /// Returns the value of the metadata "authorization". Once the caller's scope or request has ended, a new token could name
-    /// someone else, so it returns the earlier one.
-    /// </summary>
+    /// <summary>Whether a filter's earlier <c>next</c> has had the token.</summary>
+    bool IsReused { get; }
+
+    /// <summary>Asks for the token now, unless that has happened. Once the caller goes on, a token could name someone else.</summary>
+    void Start(CancellationToken cancellationToken);
+
+    /// <summary>Returns the value of the metadata "authorization" with which the call began.</summary>
     ValueTask<string> GetAsync(CancellationToken cancellationToken);
+
+    /// <summary>Returns a new value; null once the caller's scope or request has ended.</summary>
+    ValueTask<string?> RenewAsync(CancellationToken cancellationToken);
 
     /// <summary>Returns a new value, even without the caller. The server must check that it names the same user.</summary>
     ValueTask<string> GetUncheckedAsync(CancellationToken cancellationToken);

@@ -145,12 +145,19 @@ public abstract class RpcCallContext
     public virtual RpcCallContext WithCancellation(CancellationToken cancellationToken) =>
         throw new InvalidOperationException("Only a client's filter can give a call another cancellation token.");
 
-    /// <summary>Runs the callbacks of <see cref="OnCompleted"/>, each only once.</summary>
+    /// <summary>Runs the callbacks of <see cref="OnCompleted"/>, each only once, even if an earlier one throws.</summary>
     internal void Complete(Exception? error)
     {
-        while (_completion?.TryPop(out var callback) == true)
+        if (_completion?.TryPop(out var callback) == true)
         {
-            callback(error);
+            try
+            {
+                callback(error);
+            }
+            finally
+            {
+                Complete(error);
+            }
         }
     }
 

@@ -7,26 +7,44 @@ internal sealed class BearerToken(
     Func<IServiceProvider, CancellationToken, ValueTask<string>> getToken, CallerScope? scope, AmbientWork ambient, IServiceProvider root)
     : ICallToken
 {
-    /// <summary>If the scope ends while a filter waits, it throws. Its singletons alone could make the delegate miss the user.</summary>
+    /// <summary>If the scope ends while the delegate runs, it throws. Its singletons alone could make the delegate miss the user.</summary>
     private readonly IServiceProvider? _services = scope?.Services;
     private readonly object? _work = ambient.Current;
-    private volatile string? _latest;
+    private Task<string>? _first;
+    private int _uses;
+
+    public bool IsReused => Volatile.Read(ref _uses) > 1;
 
     private bool HasCallerLeft => ambient.Current != _work || scope?.Services != _services;
 
-    public async ValueTask<string> GetAsync(CancellationToken cancellationToken)
+    public void Start(CancellationToken cancellationToken)
     {
-        var earlier = _latest;
-        if (earlier is not null && HasCallerLeft)
+        lock (this)
         {
-            return earlier;
+            if (_first is null)
+            {
+                // A filter may answer the call by itself, and then nobody awaits the token.
+                _first = AskAsync(_services, cancellationToken).AsTask();
+                _ = _first.ContinueWith(static task => task.Exception, default, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            }
         }
+    }
 
-        var token = await AskAsync(_services, cancellationToken).ConfigureAwait(false);
+    public ValueTask<string> GetAsync(CancellationToken cancellationToken)
+    {
+        lock (this)
+        {
+            var isRetried = ++_uses > 1 && _first is { IsCompleted: true, IsCompletedSuccessfully: false } && !HasCallerLeft;
+            return new(_first = _first is null || isRetried ? AskAsync(_services, cancellationToken).AsTask() : _first);
+        }
+    }
+
+    public async ValueTask<string?> RenewAsync(CancellationToken cancellationToken)
+    {
+        var token = HasCallerLeft ? null : await AskAsync(_services, cancellationToken).ConfigureAwait(false);
 
         // The caller may have left while the delegate ran.
-        _latest = earlier is not null && HasCallerLeft ? earlier : token;
-        return _latest;
+        return HasCallerLeft ? null : token;
     }
 
     public ValueTask<string> GetUncheckedAsync(CancellationToken cancellationToken) =>

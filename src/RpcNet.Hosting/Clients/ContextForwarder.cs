@@ -57,7 +57,7 @@ internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambi
     /// <summary>Whether a call whose scope has no running request may take the metadata of the current one.</summary>
     private bool IsOfCaller(object current, OwnedScope? scope, ClaimsPrincipal? user)
     {
-        if (user is not null)
+        if (user is not null && (scope is not null || BlazorDispatcher.Current is not null))
         {
             return AmbientWork.IsSameUser(user, AmbientWork.UserOf(current));
         }

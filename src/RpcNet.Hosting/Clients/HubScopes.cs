@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace RpcNet.Hosting.Clients;
 
@@ -58,7 +59,10 @@ internal class HubScopes : DispatchProxy
     {
         var filterType = Type.GetType($"{SignalR}.IHubFilter{InSignalR}")!;
         var addFilter = Type.GetType($"{SignalR}.HubOptionsExtensions{InSignalR}")!.GetMethod("AddFilter", [typeof(TOptions), filterType])!;
-        services.AddSingleton(_ => (HubScopes)Create(filterType, typeof(HubScopes)));
-        services.AddOptions<TOptions>().Configure<HubScopes>((options, filter) => addFilter.Invoke(obj: null, [options, filter]));
+        var filter = (HubScopes)Create(filterType, typeof(HubScopes));
+        var setup = new ConfigureOptions<TOptions>(options => addFilter.Invoke(obj: null, [options, filter]));
+
+        // It must come before the application's filters, which may call too.
+        services.AddSingleton(filter).Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(setup));
     }
 }

@@ -124,7 +124,9 @@ public sealed class RpcClientOptions
     public RpcClientOptions AddFilter<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TFilter>()
         where TFilter : class, IRpcFilter
     {
-        Filters.Add(static root => root.GetRequiredService<SharedServices>().CanShare(typeof(TFilter)) ? Create(root) : new ScopedFilter(Create, root));
+        Filters.Add(static root => root.GetRequiredService<SharedServices>().CanShare(typeof(TFilter))
+            ? Create(root)
+            : new ScopedFilter(typeof(TFilter), Create, root));
         return this;
 
         static IRpcFilter Create(IServiceProvider services) => ActivatorUtilities.GetServiceOrCreateInstance<TFilter>(services);

@@ -34,7 +34,7 @@ internal sealed class SharedServices(RpcNetRegistration registration, IServicePr
 
     private Type Check(Type type, object? key) => IsShared(type, key) ? type : throw new ObjectDisposedException(
         type.Name,
-        "The scope that the client was injected in has ended, so only singletons are left. "
+        "The scope that the client was injected in has ended, so only the service collection's singletons are left. "
         + "Await the call before the scope ends, or take the client from a new scope.");
 
     private bool IsShared(Type type, object? key)

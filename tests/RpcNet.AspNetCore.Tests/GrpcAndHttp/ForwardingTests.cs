@@ -100,6 +100,22 @@ public sealed class ForwardingTests
     }
 
     [Fact(Timeout = Limit)]
+    public async Task NamedUser_OfAClientWithoutAScope_KeepsTheRequestsTenant()
+    {
+        await using var d = await StartAsync(environment: Environments.Development);
+        var headers = await SignInAsync(d, "ann");
+        headers["tenant"] = "acme";
+        var seen = "";
+        d.Script.OnCall = (call, _) => Task.FromResult(seen = Describe(call));
+        var job = new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.Name, "job")], "Job"));
+        _endpoint = () => d.Front.Services.GetRequiredService<IContract>().WithUser(job).AskAsync("");
+
+        await GetAsync(d, headers);
+
+        Assert.Equal("job|acme|||", seen);
+    }
+
+    [Fact(Timeout = Limit)]
     public async Task Header_OfAnyName_AssertsNoUser_AndACallsOwnMetadataComesFirst()
     {
         await using var d = await StartAsync(environment: Environments.Development);

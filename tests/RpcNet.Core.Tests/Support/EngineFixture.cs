@@ -31,8 +31,7 @@ internal sealed class EngineFixture : IAsyncDisposable
 
     public IProbe Client { get; private set; } = null!;
 
-    public static async Task<EngineFixture> StartAsync(
-        string engine, RpcServerOptions? server = null, IReadOnlyList<IRpcFilter>? clientFilters = null, Ngtcp2TransportOptions? ngtcp2 = null)
+    public static async Task<EngineFixture> StartAsync(string engine, RpcServerOptions? server = null, Ngtcp2TransportOptions? ngtcp2 = null)
     {
         var fixture = new EngineFixture(engine, server ?? new RpcServerOptions(), ngtcp2);
         await fixture.ListenAsync();
@@ -40,7 +39,6 @@ internal sealed class EngineFixture : IAsyncDisposable
         {
             Target = fixture._listener!.LocalEndPoint,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
-            Filters = clientFilters ?? [],
         });
         fixture.Client = fixture.Channel.CreateClient<IProbe>();
         return fixture;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Testing;
@@ -30,15 +29,14 @@ public sealed class AddedOptionsTests : IAsyncLifetime
 
     [Theory(Timeout = 60_000)]
     [InlineData(0)]
-    [InlineData(1)]
     [InlineData(2)]
-    public async Task Options_OnAClientOrItsDecorators_AddUp(int decorators)
+    public async Task Options_OnAClientOrOnDecoratorsThatPassThemOn_AddUp(int decorators)
     {
         var trailers = 0;
         var client = Client.WithMetadata(new() { { "own", "1" } });
         for (var i = 0; i < decorators; i++)
         {
-            client = new Decorator(client);
+            client = new PassingDecorator(client);
         }
 
         await CallAllKindsAsync(client
@@ -71,24 +69,46 @@ public sealed class AddedOptionsTests : IAsyncLifetime
     {
         IWork mock = new Plain();
 
+        await CallAllKindsAsync(new Decorator(mock).WithUser(Ann));
         await CallAllKindsAsync(mock.WithUser(Ann).WithTimeout(TimeSpan.Zero).WithMetadata(new() { { "a", "b" } }));
 
         Assert.Empty(_seen);
-        Assert.Throws<ArgumentException>(() => new Decorator(Client).WithUser(Ann));
     }
 
-    [Fact(Timeout = 60_000)]
-    public async Task Decorator_ThatCallsAfterItsOwnCall_DoesNotActForItsEarlierCaller()
+    [Fact]
+    public void Decorator_HoweverItHoldsItsClient_RefusesOptions()
     {
-        var ended = new TaskCompletionSource();
-        Task? later = null;
-        IWork decorator = new Decorator(Client) { OnCall = () => later = ended.Task.ContinueWith(_ => Client.UnaryAsync(default).AsTask()).Unwrap() };
+        var (client, services) = (Client, _host.Services);
+        object[] holders =
+        [
+            client,
+            services,
+            new Lazy<IWork>(() => services.GetRequiredService<IWork>()),
+            new[] { client },
+            (1, client),
+            new ConcurrentDictionary<int, IWork> { [1] = client },
+            Enumerable.Range(0, 10).Aggregate(client, static (inner, _) => new Decorator(inner)),
+        ];
 
-        await decorator.WithUser(Ann).UnaryAsync(default);
-        ended.SetResult();
+        Assert.All(holders, holder =>
+        {
+            IWork decorator = new Decorator(new Plain()) { Held = holder };
+            Assert.Contains("IRpcClient<IWork>", Assert.Throws<ArgumentException>(() => decorator.WithUser(Ann)).Message);
+            Assert.Throws<ArgumentException>(() => decorator.WithMetadata(new() { { "a", "b" } }));
+        });
+    }
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => later!);
-        Assert.Single(_seen);
+    [Theory]
+    [InlineData(typeof(IWork))]
+    [InlineData(typeof(Login))]
+    public void Filter_ThatDependsOnItsOwnClient_IsNamed(Type first)
+    {
+        var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
+        builder.Services.AddScoped<Login>().AddRpcClient<IWork>("a:1").AddFilter<Login>();
+        using var host = builder.Build();
+        using var scope = host.Services.CreateScope();
+
+        Assert.Contains("filter Login", Assert.Throws<InvalidOperationException>(() => scope.ServiceProvider.GetService(first)).Message);
     }
 
     [Fact(Timeout = 60_000)]
@@ -139,28 +159,30 @@ public sealed class AddedOptionsTests : IAsyncLifetime
         public interface IUsers;
     }
 
-    private sealed class Decorator(IWork inner) : IWork
+    private sealed class Login(IWork work) : IRpcFilter
     {
-        public Action? OnCall { get; init; }
+        public async ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) => await work.UnaryAsync(default);
+    }
 
-        public async ValueTask<int> UnaryAsync(CancellationToken token)
-        {
-            await Task.Yield();
-            OnCall?.Invoke();
-            return await inner.UnaryAsync(token);
-        }
+    private sealed class PassingDecorator(IWork inner) : Decorator(inner), IRpcClient<IWork>
+    {
+        public RpcCallOptions? CallOptions => null;
+
+        public IWork WithCallOptions(RpcCallOptions? options) => new PassingDecorator(Inner.WithCallOptions(options));
+    }
+
+    private class Decorator(IWork inner) : IWork
+    {
+        public object? Held { get; init; }
+
+        protected IWork Inner => inner;
+
+        public ValueTask<int> UnaryAsync(CancellationToken token) => inner.UnaryAsync(token);
 
         public ValueTask<int> UploadAsync(IAsyncEnumerable<int> items, CancellationToken token) => inner.UploadAsync(items, token);
 
         public IAsyncEnumerable<int> DownloadAsync(CancellationToken token) => inner.DownloadAsync(token);
 
-        public async IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, [EnumeratorCancellation] CancellationToken token)
-        {
-            yield return 0;
-            await foreach (var item in inner.ExchangeAsync(items, token))
-            {
-                yield return item;
-            }
-        }
+        public IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => inner.ExchangeAsync(items, token);
     }
 }

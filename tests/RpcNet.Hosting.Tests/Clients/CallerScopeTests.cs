@@ -88,7 +88,7 @@ public sealed class CallerScopeTests
     [InlineData("filter with a list", "Bearer ann")]
     [InlineData("filter with a key", "Bearer ann")]
     [InlineData("filter with a generic", "Bearer ann")]
-    [InlineData("builder", null)]
+    [InlineData("builder", "Bearer ann")]
     [InlineData("context", null)]
     public async Task Call_WhoseScopeEndsWhileAnOuterFilterWaits_KeepsItsUserOrFails(string way, string? expected)
     {

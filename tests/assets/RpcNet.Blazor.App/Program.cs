@@ -2,6 +2,7 @@ using System.Security.Claims;
 using BlazorApp;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.SignalR;
 using RpcNet;
 using RpcNet.Hosting;
 
@@ -10,6 +11,7 @@ const string Target = "cluster:role=accounts";
 var builder = WebApplication.CreateBuilder(args);
 var services = builder.Services;
 services.AddRazorComponents().AddInteractiveServerComponents();
+services.AddSignalR(static o => o.AddFilter<AccountCheck>());
 services.AddDataProtection().UseEphemeralDataProtectionProvider();
 services.AddAuthentication().AddCookie();
 services.AddSingleton<News>();

@@ -100,7 +100,25 @@ public sealed class ClientFilterTests : TargetTests
     }
 
     [Fact]
-    public async Task Filter_ThatRetriesAnUpload_FailsInsteadOfSendingTheRest()
+    public async Task OnCompleted_ThatThrows_DoesNotSkipOtherCallbacks()
+    {
+        await using var d = await Deployment.StartAsync(1);
+        var client = d.Client(TargetKind.Address, o => o.AddFilter(new RpcInlineFilter((call, next) =>
+        {
+            call.OnCompleted(_ => _seen.Enqueue("outer"));
+            call.OnCompleted(static _ => throw new InvalidDataException());
+            return next(call);
+        })));
+
+        await d.RunAsync(() => Assert.ThrowsAsync<InvalidDataException>(() => client.RunAsync(new Job())));
+
+        Assert.Equal(["outer"], _seen);
+    }
+
+    [Theory]
+    [InlineData(JobKind.Upload)]
+    [InlineData(JobKind.Converse)]
+    public async Task Filter_ThatRetriesACallWithAnInput_FailsInsteadOfSendingTheRest(JobKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
         var client = d.Client(TargetKind.Address, static o => o.AddFilter(new RpcInlineFilter(static async (call, next) =>
@@ -109,9 +127,9 @@ public sealed class ClientFilterTests : TargetTests
             await next(call);
         })));
 
-        await d.RunAsync(() => Assert.ThrowsAsync<InvalidOperationException>(() => client.RunAsync(new Job(JobKind.Upload))));
+        await d.RunAsync(() => Assert.ThrowsAsync<InvalidOperationException>(() => client.RunAsync(new Job(kind))));
 
-        Assert.Single(d.Runs);
+        Assert.InRange(d.Runs.Count, kind == JobKind.Upload ? 1 : 0, 1);
     }
 
     [Fact]

@@ -50,6 +50,7 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
     [InlineData("wait get", "ab", "ab")]
     [InlineData("get next", "ab", "ab")]
     [InlineData("get count", "ab", "ab")]
+    [InlineData("next get", "ab", Fails)]
     [InlineData("get stamp", "ab!", Fails)]
     [InlineData("wait get count stamp next", "ab!", Fails)]
     [InlineData("get rewrap", "ab", "ab")]
@@ -61,6 +62,75 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
         var withOther = await SendAsync(Client(filters, new UnseenSerializer()), new Batch { Rows = ReadOnce() });
 
         Assert.Equal((expected, withOtherSerializer), (withDefault, withOther));
+    }
+
+    [Theory]
+    [InlineData("get", "ab", Fails)]
+    [InlineData("get stamp", "ab!", Fails)]
+    [InlineData("get list", Fails, Fails)]
+    public async Task Iterator_ThatTakesTheNextBatchEachTime_ArrivesAsTheFirstOrFailsTheCall(string filters, string expected, string withOther)
+    {
+        var first = await SendAsync(Client(filters), new Batch { Rows = ReadOnce("abcdefghij").Take(2) });
+        var second = await SendAsync(Client(filters, new UnseenSerializer()), new Batch { Rows = ReadOnce("abcdefghij").Take(2) });
+
+        Assert.Equal((expected, withOther), (first, second));
+    }
+
+    [Fact]
+    public async Task Iterator_ThatAFilterGetsAfterTheCall_IsNotReadAgain()
+    {
+        var rows = ReadOnce("abcdef").Take(2);
+        var client = _d.Channel(TargetKind.Address, static o => o.UseSerializer(new UnseenSerializer())
+            .AddFilter(new RpcInlineFilter(static async (call, next) =>
+            {
+                await next(call);
+                Assert.NotNull(call.Request);
+            }))).CreateClient<IRows>();
+
+        Assert.Equal(("ab", "cd"), (await SendAsync(client, new Batch { Rows = rows }), string.Concat(rows)));
+    }
+
+    [Theory]
+    [InlineData("get", false, "ab")]
+    [InlineData("get", true, "ab")]
+    [InlineData("get stamp", false, "ab!")]
+    [InlineData("wait get stamp", false, "ab!")]
+    [InlineData("wait get count", true, "ab")]
+    public async Task Iterator_OfACallToAll_ReachesEachServer(string steps, bool isUnseen, string expected)
+    {
+        var channel = _d.Channel(TargetKind.Cluster, o => o.UseSerializer(isUnseen ? new UnseenSerializer() : MessagePackRpcSerializer.Default)
+            .AddFilter(new RpcInlineFilter((call, next) => RunAsync(steps, call, next))));
+        var batch = new Batch { Rows = ReadOnce() };
+
+        var outcomes = await _d.RunAsync(() => channel.CallAllAsync<IRows, string>((rows, _) => rows.ReadAsync(batch)).AsTask());
+
+        Assert.Equal([expected, expected], outcomes.Select(static outcome => outcome.Result));
+    }
+
+    [Fact]
+    public async Task List_ThatTheCallerOfACallToAllClearsAtOnce_ReachesEachServer()
+    {
+        var channel = _d.Channel(TargetKind.Cluster, o => o.AddFilter(new RpcInlineFilter((call, next) => RunAsync("get", call, next))));
+        await _d.RunAsync(() => channel.CreateClient<IRows>().ReadAsync(new Batch()).AsTask());
+        List<string> rows = ["a", "b"];
+        var batch = new Batch { Rows = rows };
+
+        var outcomes = await _d.RunAsync(() => channel.CallAllAsync<IRows, string>(
+            (client, _) =>
+            {
+                var call = client.ReadAsync(batch);
+                rows.Clear();
+                return call;
+            },
+            maxParallelCalls: 1).AsTask());
+
+        Assert.Equal(["ab", "ab"], outcomes.Select(static outcome => outcome.Result));
+    }
+
+    [Fact]
+    public void Iterator_InADeclaredDerivedType_IsFound()
+    {
+        Assert.True(RpcNet.Client.Internal.IteratorTypes.AreWithin(typeof(Plain[])));
     }
 
     [Theory]
@@ -106,9 +176,9 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
         Assert.Equal((2, 1), (_d.Runs.Count, serializer.Writes));
     }
 
-    private static IEnumerable<string> ReadOnce()
+    private static IEnumerable<string> ReadOnce(string rows = "ab")
     {
-        var queue = new Queue<string>(["a", "b"]);
+        var queue = new Queue<string>(rows.Select(static row => $"{row}"));
         return Read();
 
         IEnumerable<string> Read()
@@ -172,6 +242,14 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
         }
 
         await next(call);
+    }
+
+    [PolyType.DerivedTypeShape(typeof(WithRows))]
+    private class Plain;
+
+    private sealed class WithRows : Plain
+    {
+        public IEnumerable<string> Rows { get; set; } = [];
     }
 
     /// <summary>Reads iterators by itself, as another library does.</summary>

@@ -81,6 +81,7 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     [Theory]
     [InlineData("retry", "Ok", 2)]
     [InlineData("filter's retry", "Ok", 2)]
+    [InlineData("filter's wait", "Ok", 2)]
     [InlineData("rejected retry", "Unauthenticated", 1)]
     public async Task Token_AfterTheRequestHasEnded_IsNeverTheSites(string cause, string outcome, int runs)
     {
@@ -89,6 +90,11 @@ public sealed class OutlivingCallTests : IAsyncDisposable
             client.AddBearerToken(static (_, _) => new($"{new RpcContextAccessor().Context?.Request ?? Site}"));
             client.AddFilter(new RpcInlineFilter(async (call, next) =>
             {
+                if (cause == "filter's wait")
+                {
+                    await Task.Delay(TimeSpan.FromSeconds(2), _d.Cluster.Time);
+                }
+
                 if (cause == "filter's retry")
                 {
                     await Assert.ThrowsAsync<RpcFaultException>(async () => await next(call));
@@ -102,6 +108,24 @@ public sealed class OutlivingCallTests : IAsyncDisposable
 
         Assert.Equal([outcome], await RunAsAnnAsync([cause == "filter's retry" ? JobKind.Write : JobKind.Read]));
         Assert.Equal(Enumerable.Repeat(Ann, runs), _runs.Select(static run => run.InMetadata));
+    }
+
+    [Fact]
+    public async Task Token_ThatWasRejectedBeforeAFiltersRetry_IsRenewed()
+    {
+        var asked = 0;
+        await StartAsync(1, TargetKind.Cluster, client => client.AddBearerToken((_, _) => new($"{Ann + asked++}"))
+            .AddFilter(new RpcInlineFilter(static async (call, next) =>
+            {
+                await Assert.ThrowsAsync<RpcFaultException>(async () => await next(call));
+                await next(call);
+            })));
+        _runs.Enqueue(default);
+        _rejectsAnnsRetry = true;
+
+        await _d.RunAsync(() => _site.Get<IServiceProvider>().GetRequiredKeyedService<IJobs>("jobs").RunAsync(new Job(JobKind.Write)));
+
+        Assert.Equal(Ann + 1, _runs.Last().InMetadata);
     }
 
     public ValueTask DisposeAsync() => _d.DisposeAsync();

@@ -14,8 +14,8 @@ internal static class ClientSettings
         return await shop.WithMetadata(Acme).WithCallOptions(new RpcCallOptions { WaitForReady = true }).AskAsync();
     }
 
-    [Habit("acme")]
-    public static async Task<string> MetadataPassesDecorator(RpcNetStage stage)
+    [Habit("refused")]
+    public static async Task<string> DecoratorDropsNoMetadata(RpcNetStage stage)
     {
         var server = await stage.ServeAsync(rpc => Jobs.AddTo(rpc, async call => call.RequestMetadata[Tenant.Header] ?? "none"));
         var client = await stage.ConnectAsync<IJobs>(server.Address);
@@ -24,7 +24,14 @@ internal static class ClientSettings
             await Task.Yield();
             return await client.RunAsync("");
         });
-        return await decorator.WithMetadata(Acme).RunAsync("");
+        try
+        {
+            return await decorator.WithMetadata(Acme).RunAsync("");
+        }
+        catch (ArgumentException)
+        {
+            return "refused";
+        }
     }
 
     [Habit("fake")]

@@ -18,9 +18,13 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
     private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(1);
 
     private readonly ExecutionContext? _flow = ExecutionContext.Capture();
-    private readonly TimeSpan _fetchedAt = call.Age;
 
     public RpcMetadata Metadata { get; } = AddToken(own, token);
+
+    /// <summary>Whether a rejection can mean that the token has expired since the call began.</summary>
+    public bool MayBeOld => source.IsReused || call.Age >= ShortWait;
+
+    public static bool AreIn(RpcMetadata? metadata) => metadata?.TryGet(Key, out _) == true;
 
     public static bool AreRejectedBy(RpcFaultException fault) =>
         fault is { Status: RpcStatusCode.Unauthenticated, MayHaveExecuted: false, Origin: FaultOrigin.Server };
@@ -28,7 +32,7 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
     /// <summary>Gets a call's token. Returns null if its metadata has credentials already.</summary>
     public static async ValueTask<AttemptCredentials?> FetchAsync(ClientCall call, ICallToken source, RpcMetadata? own)
     {
-        if (own?.TryGet(Key, out _) == true)
+        if (AreIn(own))
         {
             return null;
         }
@@ -53,7 +57,7 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
         return metadata;
     }
 
-    private static async ValueTask<string> WaitAsync(ClientCall call, ValueTask<string> fetching)
+    private static async ValueTask<T> WaitAsync<T>(ClientCall call, ValueTask<T> fetching)
     {
         if (fetching.IsCompleted)
         {
@@ -76,7 +80,7 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
         {
             return await send(WithoutPass(attempt, mayRenew: isLater)).ConfigureAwait(false);
         }
-        catch (RpcFaultException e) when (MaySendAgain(e) && (isLater || call.Age - _fetchedAt >= ShortWait))
+        catch (RpcFaultException e) when (MaySendAgain(e) && (isLater || MayBeOld))
         {
             rejection = e;
         }
@@ -132,9 +136,10 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
         try
         {
             // Every server checks the user of a call that has joined a line with a token.
-            var fetching = call.Joined is null ? source.GetAsync(call.CancellationToken) : source.GetUncheckedAsync(call.CancellationToken);
-            var renewed = await WaitAsync(call, fetching).ConfigureAwait(false);
-            return renewed == token ? null : AddToken(own, renewed);
+            var renewed = call.Joined is null
+                ? await WaitAsync(call, source.RenewAsync(call.CancellationToken)).ConfigureAwait(false)
+                : await WaitAsync(call, source.GetUncheckedAsync(call.CancellationToken)).ConfigureAwait(false);
+            return renewed is null || renewed == token ? null : AddToken(own, renewed);
         }
         catch (Exception e) when (!call.CancellationToken.IsCancellationRequested && !e.IsOutOfMemory())
         {

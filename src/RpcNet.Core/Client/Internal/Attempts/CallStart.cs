@@ -21,7 +21,6 @@ internal readonly record struct CallStart(RpcCallOptions? Options, long At, Time
         var at = channel.Time.GetTimestamp();
         var handled = RpcContextAccessor.Current is { } current && BlazorDispatcher.Current is null ? current : null;
         var inherited = handled?.StartNestedCall();
-        options = DecoratedCall.AddOptions(method, options);
         if (channel.ForwardContext is { } forward && method != ChannelContext.Connect)
         {
             options = forward(method, options);

@@ -19,10 +19,10 @@ internal sealed class ChannelInvoker(ChannelContext channel) : RpcInvoker
 
     /// <summary>Reads the arguments of a call that starts. Returns null where RpcNet's own code has them: at a door, or with an advisor.</summary>
     /// <param name="reused">A snapshot that is cleared when the call ends; null for none.</param>
-    /// <param name="mayDiffer">Whether a filter has had the request, so that other servers' calls may have other bytes.</param>
+    /// <param name="stage">Null without filters.</param>
     public MessageSnapshot<T>? ReadArguments<T>(
         RpcMethod method, RpcMarshaller<T> marshaller, T request, RpcCallOptions? options, MessageSnapshot<T>? reused = null,
-        bool mayDiffer = false)
+        ArgumentStage? stage = null)
     {
         if (Advisor is not null || options is { IsForwarded: true })
         {
@@ -32,12 +32,14 @@ internal sealed class ChannelInvoker(ChannelContext channel) : RpcInvoker
         var serializer = channel.Connections.SerializerOf(method);
         if (SharedArguments is { } shared)
         {
-            var isFirst = !Interlocked.Exchange(ref _hasCalled, true);
-            return shared.Take(method, marshaller, serializer, request, isFirst && !mayDiffer);
+            return shared.Take(method, marshaller, serializer, request, stage ?? (BeginSharedCall() ? ArgumentStage.Untouched : ArgumentStage.Later));
         }
 
         return (reused ?? new MessageSnapshot<T>()).Take(marshaller, serializer, request);
     }
+
+    /// <summary>Returns whether a call is the first of a CallAllAsync's run.</summary>
+    public bool BeginSharedCall() => SharedArguments is not null && !Interlocked.Exchange(ref _hasCalled, true);
 
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken)

@@ -2,6 +2,19 @@ using RpcNet.Messages;
 
 namespace RpcNet.Client.Internal;
 
+/// <summary>When the first call of a CallAllAsync's run reads its arguments. Runs share the bytes of the first two stages.</summary>
+internal enum ArgumentStage
+{
+    /// <summary>Before any filter has had them.</summary>
+    Untouched,
+
+    /// <summary>At the first <c>next</c> after a filter has had them.</summary>
+    Filtered,
+
+    /// <summary>At any other time, or for another call.</summary>
+    Later,
+}
+
 /// <summary>Reads the arguments once for all servers of a CallAllAsync, although its delegate runs for each server. Thread-safe.</summary>
 /// <remarks>
 /// The first calls of the delegate's runs share their bytes if their arguments are equal. Later calls can't: the delegate may have
@@ -10,24 +23,24 @@ namespace RpcNet.Client.Internal;
 internal sealed class SharedArguments
 {
     private readonly Lock _gate = new();
-    private readonly IteratorItems _iterators = new();
-    private (RpcMethod Method, object? Request, MessageSnapshot Snapshot)? _first;
+    private readonly Dictionary<ArgumentStage, (RpcMethod Method, object? Request, MessageSnapshot Snapshot)> _first = [];
 
-    /// <param name="isFirst">Whether it's the first call to its server.</param>
-    public MessageSnapshot<T> Take<T>(RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer serializer, T request, bool isFirst)
+    public IteratorItems Iterators { get; } = new();
+
+    public MessageSnapshot<T> Take<T>(RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer serializer, T request, ArgumentStage stage)
     {
         lock (_gate)
         {
-            if (isFirst && _first is { } first && first.Method == method && Equals(first.Request, request))
+            if (_first.TryGetValue(stage, out var first) && first.Method == method && Equals(first.Request, request))
             {
                 return (MessageSnapshot<T>)first.Snapshot;
             }
 
-            using var sharing = _iterators.Use();
+            using var sharing = Iterators.Use();
             var snapshot = new MessageSnapshot<T>().Take(marshaller, serializer, request);
-            if (isFirst)
+            if (stage != ArgumentStage.Later)
             {
-                _first ??= (method, request, snapshot);
+                _first.TryAdd(stage, (method, request, snapshot));
             }
 
             return snapshot;

@@ -137,8 +137,8 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         var first = Pick([]);
         var isReady = IsReady(first);
 
-        // A token can expire while its attempt waits for a connection, and only the loop renews it.
-        if (!isReady || (Credentials is not null && !first.Subchannel.IsConnected))
+        // A token can expire while the call waits for a filter or a connection, and only the loop renews it.
+        if (!isReady || (Credentials is not null && (Credentials.MayBeOld || !first.Subchannel.IsConnected)))
         {
             return LoopAsync(first, isReady);
         }

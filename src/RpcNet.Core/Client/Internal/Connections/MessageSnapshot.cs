@@ -1,6 +1,8 @@
+using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using RpcNet.Framing;
+using RpcNet.Messages;
 
 namespace RpcNet.Client.Internal;
 
@@ -37,6 +39,11 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
 
     public override int Bytes => _payload.Length;
 
+    public bool IsWritten => _failure is null;
+
+    /// <summary>The iterators that gave it items; null unless filters need to know.</summary>
+    public HashSet<IEnumerable>? Iterators { get; private set; }
+
     /// <summary>Null until the message is serialized.</summary>
     public IRpcSerializer? Serializer => _serializer;
 
@@ -48,6 +55,7 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     {
         _marshaller = marshaller;
         _original = message;
+        Iterators = _pooled is null ? IteratorItems.Written : null;
         Serialize(serializer);
         return this;
     }

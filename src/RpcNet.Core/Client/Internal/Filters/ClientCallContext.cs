@@ -74,6 +74,15 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
         }
     }
 
+    /// <summary>Called when the filters wait, so that the caller goes on.</summary>
+    protected void StartToken()
+    {
+        if (_start.Token is { } token && !AttemptCredentials.AreIn(RequestMetadataOrNull))
+        {
+            token.Start(CancellationToken);
+        }
+    }
+
     /// <summary>Forgets the answer to an earlier <c>next</c>, and returns the start of the call as the filters have left it.</summary>
     protected CallStart BeginSending()
     {

@@ -1,4 +1,3 @@
-using System.Collections;
 using RpcNet.Messages;
 
 namespace RpcNet.Client.Internal;
@@ -13,17 +12,24 @@ internal sealed class FilteredArguments<T>(ChannelInvoker invoker, RpcMethod met
 {
     private static readonly bool MayHoldIterators = IteratorTypes.AreWithin(typeof(T));
 
-    private readonly IteratorItems _iterators = new();
+    private readonly IteratorItems _iterators = invoker.SharedArguments?.Iterators ?? new();
+    private readonly bool _isFirstCall = invoker.BeginSharedCall();
 
     /// <summary>The arguments before any filter has had them; null until they're serialized.</summary>
     private MessageSnapshot<T>? _untouched;
 
-    /// <summary>The iterators in <see cref="_untouched"/> that had items; null for a type without any.</summary>
-    private readonly HashSet<IEnumerable>? _read = MayHoldIterators ? new(ReferenceEqualityComparer.Instance) : null;
-
     /// <summary>The same object once more, if it had lost items by then; usually null.</summary>
     private MessageSnapshot<T>? _drained;
+
+    /// <summary>Whether each reading gives other bytes, as when an iterator takes the next batch from a queue.</summary>
+    private bool _keepsChanging;
     private bool _isHandedOver;
+
+    /// <summary>Whether a <c>next</c> ran before any filter had the request.</summary>
+    private bool _hasSent;
+
+    /// <summary>Whether a <c>next</c> has run since then.</summary>
+    private bool _hasTaken;
 
     public RpcMethod Method => method;
 
@@ -34,7 +40,7 @@ internal sealed class FilteredArguments<T>(ChannelInvoker invoker, RpcMethod met
         {
             if (!_isHandedOver)
             {
-                _untouched ??= Serialize(original, options, _read);
+                _untouched ??= Serialize(original, options, ArgumentStage.Untouched);
             }
         }
     }
@@ -52,10 +58,10 @@ internal sealed class FilteredArguments<T>(ChannelInvoker invoker, RpcMethod met
             }
 
             // The filter may use up an iterator, so its items are kept now. Only RpcNet's own codecs can replay them.
-            _untouched ??= Serialize(original, options, _read);
-            if (_untouched is not null && Serialize(original, options, written: null) is { } again && again.IsShorterThan(_untouched))
+            _untouched ??= Serialize(original, options, ArgumentStage.Untouched);
+            if (!_hasSent)
             {
-                _drained = again;
+                Reread(options);
             }
         }
     }
@@ -68,32 +74,49 @@ internal sealed class FilteredArguments<T>(ChannelInvoker invoker, RpcMethod met
         {
             if (!_isHandedOver)
             {
-                return _untouched ??= Serialize(original, options, _read);
+                _hasSent = true;
+                return _untouched ??= Serialize(original, options, ArgumentStage.Untouched);
             }
 
-            HashSet<IEnumerable>? written = _read is { Count: > 0 } ? new(ReferenceEqualityComparer.Instance) : null;
-            var current = Serialize(request, options, written);
-            if (_drained is not null)
+            // Most filters that look at a request after its call never send it again. By now, a loss looks like a change.
+            if (_hasSent && !_hasTaken && MayHoldIterators)
             {
-                return current!.HasBytesOf(_drained) ? _untouched : throw CreateLossFault();
+                Reread(options);
+                _keepsChanging |= _drained is not null;
+            }
+
+            var current = Serialize(request, options, _hasTaken ? ArgumentStage.Later : ArgumentStage.Filtered);
+            _hasTaken = true;
+            if (_drained is not null && !_keepsChanging)
+            {
+                return current!.HasBytesOf(_drained) || current.HasBytesOf(_untouched!) ? _untouched : throw CreateLossFault();
             }
 
             // What a filter has put in the place of a used-up iterator, such as its ToList(), lacks the items.
-            return written is not null && _read!.Any(read => !written.Contains(read) && IsUsedUp(read)) ? throw CreateLossFault() : current;
+            var isWhole = _untouched?.Iterators is not { } read || read.Except(current!.Iterators ?? []).All(_iterators.IsRepeatable);
+            return isWhole && !_keepsChanging ? current : throw CreateLossFault();
         }
     }
 
-    private static bool IsUsedUp(IEnumerable iterator) => !iterator.Cast<object>().Any();
-
-    private MessageSnapshot<T>? Serialize(T request, RpcCallOptions? options, HashSet<IEnumerable>? written)
+    /// <summary>Finds out whether the first serialization has used up an iterator. That takes further items from a queue.</summary>
+    private void Reread(RpcCallOptions? options)
     {
-        using var replaying = _iterators.Use(written);
-        return invoker.ReadArguments(method, marshaller, request, options, mayDiffer: _isHandedOver);
+        if (_untouched is { IsWritten: true } && Serialize(original, options, ArgumentStage.Later) is { } again && !again.HasBytesOf(_untouched))
+        {
+            _drained = again.IsShorterThan(_untouched) ? again : null;
+            _keepsChanging = _drained is null && !Serialize(original, options, ArgumentStage.Later)!.HasBytesOf(again);
+        }
+    }
+
+    private MessageSnapshot<T>? Serialize(T request, RpcCallOptions? options, ArgumentStage stage)
+    {
+        using var replaying = _iterators.Use(MayHoldIterators ? new(ReferenceEqualityComparer.Instance) : null);
+        return invoker.ReadArguments(method, marshaller, request, options, stage: _isFirstCall ? stage : ArgumentStage.Later);
     }
 
     private RpcFaultException CreateLossFault() => new(
         RpcStatusCode.InvalidArgument,
-        $"A filter has changed the arguments of {method.FullName}, but they have lost items since the call started. "
+        $"A filter has had the arguments of {method.FullName}, and they no longer give the items that the call started with. "
         + "Pass a list instead of a sequence that can be read only once, and don't change it until the call has ended.")
     {
         MayHaveExecuted = false,

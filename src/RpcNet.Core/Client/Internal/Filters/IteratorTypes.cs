@@ -39,6 +39,9 @@ internal static class IteratorTypes
         || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IEnumerable<>))
         || (type.IsAbstract && !IsOfPlatform(type));
 
+    private static IEnumerable<Type> ListNamedTypes(CustomAttributeData attribute) =>
+        attribute.ConstructorArguments.Select(static argument => argument.Value).OfType<Type>().Concat(attribute.AttributeType.GenericTypeArguments);
+
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The generator keeps the fields of messages.")]
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The generator keeps the fields of messages.")]
     private static List<Type> ListParts(Type type)
@@ -47,6 +50,12 @@ internal static class IteratorTypes
         if (type.GetElementType() is { } element)
         {
             parts.Add(element);
+        }
+
+        // Each serializer has its own attribute that lists the derived types.
+        if (type is { IsClass: true, IsSealed: false } && !IsOfPlatform(type))
+        {
+            parts.AddRange(type.GetCustomAttributesData().SelectMany(ListNamedTypes).Where(type.IsAssignableFrom));
         }
 
         for (var owner = type; owner is not null; owner = owner.BaseType)

@@ -63,6 +63,7 @@ internal abstract class MessageContext<TRequest, TResponse>(
         if (!running.IsCompleted)
         {
             _arguments.KeepForLater(Options);
+            StartToken();
         }
 
         return running;

@@ -5,16 +5,20 @@ internal sealed class SingleUseInput<T>(IAsyncEnumerable<T> items) : IAsyncEnume
 {
     private readonly IAsyncEnumerable<T> _items = items ?? throw new ArgumentNullException(nameof(items));
     private volatile bool _isRead;
+    private bool _isLent;
 
-    public void ThrowIfRead(RpcMethod method)
+    /// <summary>Gives the input to the call of one <c>next</c>, which may begin to read it at any time.</summary>
+    public void Lend(RpcMethod method)
     {
-        if (_isRead)
+        if (Interlocked.Exchange(ref _isLent, true))
         {
             throw new InvalidOperationException(
-                $"A filter has called next again, but the call has already read from the input of {method.FullName}. "
-                + "Retry only unary calls in a filter.");
+                $"A filter has called next again, but an earlier call has the input of {method.FullName}. Retry only unary calls in a filter.");
         }
     }
+
+    /// <summary>Called when that call has ended. Another one can have the input if it's unread.</summary>
+    public void TakeBack() => Volatile.Write(ref _isLent, _isRead);
 
     public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {

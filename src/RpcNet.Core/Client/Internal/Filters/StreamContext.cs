@@ -75,7 +75,7 @@ internal sealed class StreamContext<TRequest, TInput, TOutput>(
         // A model's client makes an input that each attempt can read.
         if (Invoker.Inner.Advisor is null)
         {
-            _input?.ThrowIfRead(Method);
+            _input?.Lend(Method);
         }
 
         var opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,6 +97,7 @@ internal sealed class StreamContext<TRequest, TInput, TOutput>(
         await Task.WhenAny(opened.Task, stream.First).ConfigureAwait(false);
         if (!opened.Task.IsCompleted)
         {
+            _input?.TakeBack();
             await stream.First.ConfigureAwait(false);
         }
 
@@ -120,11 +121,14 @@ internal sealed class StreamContext<TRequest, TInput, TOutput>(
         }
         finally
         {
+            // A stream that a filter has dropped must not replace the answer of the one that was read.
+            var (metadata, trailers) = (ResponseMetadataOrNull, TrailersOrNull);
             while (_streams.TryPop(out var stream))
             {
                 await stream.DisposeAsync().ConfigureAwait(false);
             }
 
+            (ResponseMetadataOrNull, TrailersOrNull) = (metadata ?? ResponseMetadataOrNull, trailers ?? TrailersOrNull);
             End(error);
         }
     }

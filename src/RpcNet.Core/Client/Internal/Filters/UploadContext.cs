@@ -13,12 +13,19 @@ internal sealed class UploadContext<TRequest, TInput, TOutput>(
 
     public override async ValueTask SendAsync()
     {
-        _input.ThrowIfRead(Method);
+        _input.Lend(Method);
         var call = new StreamingCall<TRequest, TInput, TOutput>(
             Invoker.Inner, (RpcStreamingMethod<TRequest, TInput, TOutput>)Method, TypedRequest, _input, Options, CancellationToken)
         {
             Filtered = (BeginSending(), TakeArguments()),
         };
-        SetResponse(await call.SendAsync().ConfigureAwait(false));
+        try
+        {
+            SetResponse(await call.SendAsync().ConfigureAwait(false));
+        }
+        finally
+        {
+            _input.TakeBack();
+        }
     }
 }
