@@ -105,7 +105,7 @@ public sealed class OldPeerTests : IAsyncDisposable
         var call = channel.CreateClient<IProbe>().FloodAsync(1, default).ToListAsync().AsTask();
         var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Eventually.Soon(call));
         Assert.Equal((RpcStatusCode.Unavailable, false), (fault.Status, fault.MayHaveExecuted));
-        Assert.Contains(Advice, fault.Message, StringComparison.Ordinal);
+        Assert.True(fault.Message.Contains(Advice, StringComparison.Ordinal), fault.ToString());
         return fault;
     }
 
