@@ -67,6 +67,7 @@ public sealed record RpcCallOptions
             OnResponseMetadata = Join(current.OnResponseMetadata, added.OnResponseMetadata),
             OnTrailers = Join(current.OnTrailers, added.OnTrailers),
             NamedUser = added.NamedUser ?? current.NamedUser,
+            IsForwarded = added.IsForwarded || current.IsForwarded,
         };
         return added._waitForReady is { } waits ? sum with { WaitForReady = waits } : sum;
     }

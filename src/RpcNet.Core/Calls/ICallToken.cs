@@ -3,8 +3,8 @@ namespace RpcNet;
 /// <summary>The source of one call's bearer token. All members may be called concurrently.</summary>
 internal interface ICallToken
 {
-    /// <summary>Whether a filter's earlier <c>next</c> has had the token.</summary>
-    bool IsReused { get; }
+    /// <summary>Called when a server answers Unauthenticated. If a filter then calls <c>next</c> again, that gets a renewal.</summary>
+    void OnRejected();
 
     /// <summary>Asks for the token now, unless that has happened. Once the caller goes on, a token could name someone else.</summary>
     void Start(CancellationToken cancellationToken);

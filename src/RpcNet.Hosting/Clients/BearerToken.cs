@@ -11,11 +11,12 @@ internal sealed class BearerToken(
     private readonly IServiceProvider? _services = scope?.Services;
     private readonly object? _work = ambient.Current;
     private Task<string>? _first;
-    private int _uses;
-
-    public bool IsReused => Volatile.Read(ref _uses) > 1;
+    private bool _isUsed;
+    private bool _isRejected;
 
     private bool HasCallerLeft => ambient.Current != _work || scope?.Services != _services;
+
+    public void OnRejected() => Volatile.Write(ref _isRejected, true);
 
     public void Start(CancellationToken cancellationToken)
     {
@@ -34,9 +35,16 @@ internal sealed class BearerToken(
     {
         lock (this)
         {
-            var isRetried = ++_uses > 1 && _first is { IsCompleted: true, IsCompletedSuccessfully: false } && !HasCallerLeft;
-            return new(_first = _first is null || isRetried ? AskAsync(_services, cancellationToken).AsTask() : _first);
+            var hasFailed = _isUsed && _first is { IsCompleted: true, IsCompletedSuccessfully: false };
+            _isUsed = true;
+            _first = _first is null ? AskAsync(_services, cancellationToken).AsTask()
+                : Interlocked.Exchange(ref _isRejected, false) || hasFailed ? ReplaceAsync(_first)
+                : _first;
+            return new(_first);
         }
+
+        async Task<string> ReplaceAsync(Task<string> earlier) =>
+            await RenewAsync(cancellationToken).ConfigureAwait(false) ?? await earlier.ConfigureAwait(false);
     }
 
     public async ValueTask<string?> RenewAsync(CancellationToken cancellationToken)

@@ -13,6 +13,7 @@ public static class AnnouncedChanges
         ["RpcNet:Transport:IoThreads: default was 1 and is 0"] = "IoThreads",
         ["RpcNet.Hosting.RpcNetConcurrencyLimitOptions.MaxWaiting = 1000"] = "MaxWaiting",
         ["RpcNet:Server:ConcurrencyLimits:*:MaxWaiting: default was 1000 and is absent"] = "MaxWaiting",
+        ["RpcNet:Clients:*:UseScopeContext is gone"] = "UseScopeContext",
     };
 
     private static readonly string Changelog = File.ReadAllText(Path.Combine(Repository.Root, "CHANGELOG.md"));

@@ -52,8 +52,8 @@ public sealed class RetryTests
     [Fact]
     public async Task Deadline_PassesInThePause_IsDeadlineExceeded()
     {
-        var (attempts, time) = (0, new FakeTimeProvider());
         var log = new LogRecorder();
+        var (attempts, time) = (0, new PauseClock(log));
         await using var fixture = await StartAsync(
             new RpcRetryOptions(),
             time,
@@ -65,7 +65,7 @@ public sealed class RetryTests
             log);
 
         var call = fixture.Channel.InvokeUnaryAsync(Idempotent, default, new RpcCallOptions { Timeout = TimeSpan.FromMilliseconds(30) }, default);
-        await WaitForRetryAsync(log);
+        await Eventually.Soon(time.Paused.Task);
         time.Advance(TimeSpan.FromMilliseconds(30));
         var fault = await Eventually.Fault(call);
 
@@ -130,6 +130,23 @@ public sealed class RetryTests
         Assert.InRange(trailers, 0, 1);
     }
 
+    /// <summary>Tells when a retry's pause has its timers. A timer that is set while the clock jumps would miss the jump.</summary>
+    private sealed class PauseClock(LogRecorder log) : FakeTimeProvider
+    {
+        public TaskCompletionSource Paused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            if (dueTime != Timeout.InfiniteTimeSpan && HasRetry(log))
+            {
+                Paused.TrySetResult();
+            }
+
+            return timer;
+        }
+    }
+
     private sealed class Here : IWhere
     {
         public Task<string> Gate { get; init; } = Task.FromResult("here");
@@ -140,8 +157,9 @@ public sealed class RetryTests
     private static RpcUnaryMethod<int, string> Method(bool idempotent) =>
         new("tests.v1.Retry", "Get", RpcMarshaller.Value<int>(), RpcMarshaller.Value<string>(), idempotent);
 
-    private static Task WaitForRetryAsync(LogRecorder log) =>
-        Eventually.True(() => log.Entries.Any(static entry => entry.Text.Contains("continues")));
+    private static bool HasRetry(LogRecorder log) => log.Entries.Any(static entry => entry.Text.Contains("continues"));
+
+    private static Task WaitForRetryAsync(LogRecorder log) => Eventually.True(() => HasRetry(log));
 
     /// <summary>The server's filter answers all calls.</summary>
     private static Task<RpcFixture> StartAsync(

@@ -22,7 +22,7 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
     public RpcMetadata Metadata { get; } = AddToken(own, token);
 
     /// <summary>Whether a rejection can mean that the token has expired since the call began.</summary>
-    public bool MayBeOld => source.IsReused || call.Age >= ShortWait;
+    public bool MayBeOld => call.Age >= ShortWait;
 
     public static bool AreIn(RpcMetadata? metadata) => metadata?.TryGet(Key, out _) == true;
 
@@ -44,6 +44,14 @@ internal sealed class AttemptCredentials(ClientCall call, ICallToken source, Rpc
     /// <summary>Sends an attempt, with the credentials that the call has.</summary>
     public static ValueTask<AttemptResult<T>> SendAsync<T>(ClientCall call, in Attempt attempt, SendAttempt<T> send) =>
         call.Credentials is { } credentials ? credentials.SendOrRenewAsync(attempt, send) : send(WithPass(call, attempt));
+
+    public void OnFault(RpcFaultException? fault)
+    {
+        if (fault is { Status: RpcStatusCode.Unauthenticated })
+        {
+            source.OnRejected();
+        }
+    }
 
     /// <summary>At the server where the call has joined its line, the pass stands in for a token that has expired since.</summary>
     private static Attempt WithPass(ClientCall call, in Attempt attempt) =>

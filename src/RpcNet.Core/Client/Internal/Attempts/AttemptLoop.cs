@@ -229,6 +229,7 @@ internal sealed class AttemptLoop(ClientCall call)
     private Step OnSetback(in Attempt attempt, Setback setback, in SlotWait slots)
     {
         call.Tracker.OnUnanswered(setback.Fault is { MayHaveExecuted: true });
+        call.Credentials?.OnFault(setback.Fault);
         if (setback.Ticket is not null && !call.IsBound)
         {
             return slots.TakeTicket(Failover, attempt, setback.Ticket);
