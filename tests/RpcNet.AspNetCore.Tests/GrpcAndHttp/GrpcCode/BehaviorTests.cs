@@ -96,27 +96,28 @@ public sealed class BehaviorTests
         Assert.Equal(("lost", "RACE", "7"), (failure.Status.Detail, failure.GetRpcStatus()!.GetDetail<Google.Rpc.ErrorInfo>().Reason, call.GetTrailers().GetValue("cost")));
     }
 
+    /// <summary>Each writer has its own connection. Kestrel closes one if a frame of a stream follows that stream's reset.</summary>
     [Theory(Timeout = Limit)]
-    [MemberData(nameof(Ways))]
-    public async Task Writer_OfACallThatHasFailed_GetsItsStatus(Way way)
+    [InlineData(Way.Kestrel, false)]
+    [InlineData(Way.Kestrel, true)]
+    [InlineData(Way.Direct, false)]
+    [InlineData(Way.Direct, true)]
+    [InlineData(Way.Gateway, false)]
+    [InlineData(Way.Gateway, true)]
+    public async Task Writer_OfACallThatHasFailed_GetsItsStatus(Way way, bool isDuplex)
     {
         await using var deployment = await GrpcFixture.StartAsync();
         deployment.Script.OnGrpcCall = static _ => throw new RpcException(new Status(StatusCode.NotFound, "gone"));
         var client = deployment.ClientOf(way);
-        using var upload = client.Upload();
-        using var duplex = client.Converse();
-
-        foreach (var input in new[] { upload.RequestStream, duplex.RequestStream })
-        {
-            var failure = await Assert.ThrowsAsync<RpcException>(() => WriteForeverAsync(input));
-
-            // grpc-dotnet's own client says Cancelled if the call ends in the middle of a write.
-            Assert.True(failure.StatusCode == StatusCode.NotFound || (way != Way.Direct && failure.StatusCode == StatusCode.Cancelled), failure.Message);
-        }
-
-        await FailsAsync(StatusCode.NotFound, upload.ResponseAsync);
-        await FailsAsync(StatusCode.NotFound, duplex.ResponseStream.MoveNext());
         Assert.Equal(StatusCode.NotFound, Assert.Throws<RpcException>(() => client.Ask(new Note())).StatusCode);
+        using var upload = isDuplex ? null : client.Upload();
+        using var duplex = isDuplex ? client.Converse() : null;
+
+        var failure = await Assert.ThrowsAsync<RpcException>(() => WriteForeverAsync(upload?.RequestStream ?? duplex!.RequestStream));
+
+        // grpc-dotnet's own client says Cancelled if the call ends in the middle of a write.
+        Assert.True(failure.StatusCode == StatusCode.NotFound || (way != Way.Direct && failure.StatusCode == StatusCode.Cancelled), failure.Message);
+        await FailsAsync(StatusCode.NotFound, (Task?)upload?.ResponseAsync ?? duplex!.ResponseStream.MoveNext());
     }
 
     [Fact(Timeout = Limit)]
