@@ -127,10 +127,13 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
         Assert.Equal(["ab", "ab"], outcomes.Select(static outcome => outcome.Result));
     }
 
-    [Fact]
-    public void Iterator_InADeclaredDerivedType_IsFound()
+    [Theory]
+    [InlineData(typeof(Plain[]), true)]
+    [InlineData(typeof(WithProperty), true)]
+    [InlineData(typeof(Job), false)]
+    public void Iterator_InADerivedTypeOrAProperty_IsFound(Type message, bool expected)
     {
-        Assert.True(RpcNet.Client.Internal.IteratorTypes.AreWithin(typeof(Plain[])));
+        Assert.Equal(expected, RpcNet.Client.Internal.IteratorTypes.AreWithin(message));
     }
 
     [Theory]
@@ -246,6 +249,11 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
 
     [PolyType.DerivedTypeShape(typeof(WithRows))]
     private class Plain;
+
+    private sealed class WithProperty(object rows)
+    {
+        public IEnumerable<string> Rows => (IEnumerable<string>)rows;
+    }
 
     private sealed class WithRows : Plain
     {

@@ -7,7 +7,7 @@ namespace RpcNet.Client.Internal;
 /// <summary>Tells from a message's declaration whether it can have a sequence that gives its items only once.</summary>
 internal static class IteratorTypes
 {
-    private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const BindingFlags OwnMembers = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>A generic class can lead to ever new types.</summary>
     private const int MaxTypes = 1000;
@@ -42,8 +42,8 @@ internal static class IteratorTypes
     private static IEnumerable<Type> ListNamedTypes(CustomAttributeData attribute) =>
         attribute.ConstructorArguments.Select(static argument => argument.Value).OfType<Type>().Concat(attribute.AttributeType.GenericTypeArguments);
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The generator keeps the fields of messages.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The generator keeps the fields of messages.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The generator keeps the members of messages.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The generator keeps the members of messages.")]
     private static List<Type> ListParts(Type type)
     {
         List<Type> parts = [.. type.GenericTypeArguments];
@@ -60,7 +60,14 @@ internal static class IteratorTypes
 
         for (var owner = type; owner is not null; owner = owner.BaseType)
         {
-            parts.AddRange(IsOfPlatform(owner) ? owner.GenericTypeArguments : owner.GetFields(OwnFields).Select(static f => f.FieldType));
+            if (IsOfPlatform(owner))
+            {
+                parts.AddRange(owner.GenericTypeArguments);
+                continue;
+            }
+
+            parts.AddRange(owner.GetFields(OwnMembers).Select(static field => field.FieldType));
+            parts.AddRange(owner.GetProperties(OwnMembers).Select(static property => property.PropertyType));
         }
 
         return parts;
