@@ -20,7 +20,7 @@ internal static class HeldClients
         var unread = new Queue<(object Value, int Depth)>([(holder, 0)]);
         while (RuntimeFeature.IsDynamicCodeSupported && unread.TryDequeue(out var next))
         {
-            foreach (var part in ListParts(next.Value).Where(seen.Add))
+            foreach (var part in ListParts(next.Value, next.Depth == 0 ? OwnFields | BindingFlags.Static : OwnFields).Where(seen.Add))
             {
                 if (part is RpcInvoker or IServiceProvider)
                 {
@@ -40,11 +40,11 @@ internal static class HeldClients
     }
 
     /// <summary>Returns the objects that a value refers to, also through its arrays and structs.</summary>
-    private static IEnumerable<object> ListParts(object value) => ReadSlots(value).SelectMany(slot =>
-        slot is ValueType || (slot is Array && value is not (Array or ValueType)) ? ListParts(slot) : [slot]);
+    private static IEnumerable<object> ListParts(object value, BindingFlags kinds) => ReadSlots(value, kinds).SelectMany(slot =>
+        slot is ValueType || (slot is Array && value is not (Array or ValueType)) ? ListParts(slot, OwnFields) : [slot]);
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Trimming keeps each field that the application reads.")]
-    private static IEnumerable<object> ReadSlots(object value)
+    private static IEnumerable<object> ReadSlots(object value, BindingFlags kinds)
     {
         if (value is Array items)
         {
@@ -54,7 +54,7 @@ internal static class HeldClients
         List<FieldInfo> fields = [];
         for (var type = value is MemberInfo or Pointer ? null : value.GetType(); type is { IsPrimitive: false }; type = type.BaseType)
         {
-            fields.AddRange(type.GetFields(OwnFields).Where(static field => !field.FieldType.IsPrimitive));
+            fields.AddRange(type.GetFields(kinds).Where(static field => !field.FieldType.IsPrimitive));
         }
 
         return fields.Select(field => field.GetValue(value)).OfType<object>();

@@ -98,6 +98,15 @@ public sealed class AddedOptionsTests : IAsyncLifetime
         });
     }
 
+    [Fact]
+    public void Decorator_WithItsClientInAStaticField_RefusesOptions()
+    {
+        StaticDecorator.Shared = Client;
+        IWork decorator = new StaticDecorator();
+
+        Assert.Throws<ArgumentException>(() => decorator.WithUser(Ann));
+    }
+
     [Theory]
     [InlineData(typeof(IWork))]
     [InlineData(typeof(Login))]
@@ -169,6 +178,11 @@ public sealed class AddedOptionsTests : IAsyncLifetime
         public RpcCallOptions? CallOptions => null;
 
         public IWork WithCallOptions(RpcCallOptions? options) => new PassingDecorator(Inner.WithCallOptions(options));
+    }
+
+    private sealed class StaticDecorator() : Decorator(new Plain())
+    {
+        public static IWork? Shared { get; set; }
     }
 
     private class Decorator(IWork inner) : IWork
