@@ -10,15 +10,14 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RpcNetJwtBearerExtensions
 {
     /// <summary>
-    /// Accepts JSON Web Tokens in the metadata "authorization", on all servers of the process. Calls without a token are still known by their
-    /// certificate.
+    /// Accepts JSON Web Tokens in the metadata "authorization", on all servers of the process. [Authorize] then asks for a user. Methods
+    /// without a rule still admit callers by their certificates.
     /// </summary>
     /// <remarks>
-    /// If the application has ASP.NET Core's JwtBearer handler, that handler validates the tokens, unless code sets <see cref="RpcJwtBearerOptions"/>.
-    /// It's that of the scheme "Bearer". If there's neither such a scheme nor its configuration section, it's that of the default scheme.
+    /// If the application has ASP.NET Core's JwtBearer handler, that handler validates the tokens, with the default scheme or else "Bearer".
+    /// The host then doesn't start if code sets <see cref="RpcJwtBearerOptions"/>, or if "Bearer" exists beside another default scheme.
     /// The scheme's events see the call's metadata as headers, and the method as the path. Its handler ignores a configured signing key
-    /// without <c>Issuer</c>. In the policy of a configuration rule, or on a class that only a factory or a decorator reveals,
-    /// <c>AuthenticationSchemes</c> can only restrict access.
+    /// without <c>Issuer</c>.
     /// </remarks>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
     /// <param name="configure">

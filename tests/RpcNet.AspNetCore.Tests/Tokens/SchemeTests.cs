@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using RpcNet.AspNetCore.Tests.Support;
@@ -12,7 +11,7 @@ using RpcNet.Hosting;
 namespace RpcNet.AspNetCore.Tests.Tokens;
 
 /// <summary>Whose tokens a method takes when the application has several schemes or servers. Each scheme has an issuer of its own name.</summary>
-public sealed class SchemeTests : ILoggerProvider, ILogger
+public sealed class SchemeTests
 {
     private static readonly string[] Issuers = ["Bearer", "A", "B"];
 
@@ -26,8 +25,6 @@ public sealed class SchemeTests : ILoggerProvider, ILogger
         ["Policy"] = [Authorize("B")] static (_, _, _) => new(""),
         ["Fallback"] = static (_, _, _) => new(""),
     };
-
-    private int _warnings;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -47,17 +44,18 @@ public sealed class SchemeTests : ILoggerProvider, ILogger
             var method = row.Split(':')[0];
             Assert.Equal((row, row), ($"{method}:{await FindAcceptedAsync(token => GetAsync(host, method, token))}", $"{method}:{await CallAsync(host, method)}"));
         }
-
-        Assert.Equal(0, _warnings);
     }
 
     [Theory(Timeout = 60_000)]
-    [InlineData("Bearer A", "A", false)]
-    [InlineData("Bearer", null, true)]
-    public async Task Scheme_ThatCallsDoNotUse_IsNamedInAWarning(string schemes, string? byDefault, bool hasOptions)
+    [InlineData("Bearer A", "A", false, "A")]
+    [InlineData("Bearer", null, true, "Bearer")]
+    [InlineData("A", null, true, "A")]
+    [InlineData("A B", null, true, "A")]
+    public async Task Scheme_ThatCallsWouldBypass_StopsTheStart(string schemes, string? byDefault, bool hasOptions, string advised)
     {
-        await using var host = await StartAsync(schemes, byDefault, rpc => rpc.AddJwtBearer(hasOptions ? static o => o.TokenValidationParameters = Accept("Bearer") : null));
-        Assert.Equal(("Bearer", 1), (await CallAsync(host, "Any"), _warnings));
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() =>
+            StartAsync(schemes, byDefault, rpc => rpc.AddJwtBearer(hasOptions ? static o => o.TokenValidationParameters = Accept("Bearer") : null)));
+        Assert.Contains($"AddRpcNet().AddJwtBearer(\"{advised}\")", e.Message, StringComparison.Ordinal);
     }
 
     [Fact(Timeout = 60_000)]
@@ -94,21 +92,8 @@ public sealed class SchemeTests : ILoggerProvider, ILogger
     [Fact(Timeout = 60_000)]
     public async Task Scheme_ThatIsMissing_StopsTheStart()
     {
-        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => StartAsync("A", byDefault: null, static rpc => rpc.AddJwtBearer("B")));
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(static () => StartAsync("A", byDefault: null, static rpc => rpc.AddJwtBearer("B")));
         Assert.Contains("AddJwtBearer(\"B\"): the application has no such scheme", e.Message, StringComparison.Ordinal);
-    }
-
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Interlocked.Add(ref _warnings, eventId.Id == 2106 ? 1 : 0);
-
-    public void Dispose()
-    {
     }
 
     private static SymmetricSecurityKey KeyOf(string issuer) => new(System.Text.Encoding.ASCII.GetBytes(issuer.PadRight(32)));
@@ -150,10 +135,9 @@ public sealed class SchemeTests : ILoggerProvider, ILogger
     }
 
     /// <summary>Starts an application with the schemes. One whose name begins with "&gt;" forwards to the token's issuer.</summary>
-    private Task<WebHost> StartAsync(string schemes, string? byDefault, Action<IRpcNetBuilder> configure) => WebHost.StartAsync(
+    private static Task<WebHost> StartAsync(string schemes, string? byDefault, Action<IRpcNetBuilder> configure) => WebHost.StartAsync(
         builder =>
         {
-            builder.Logging.AddProvider(this);
             var names = schemes.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             var authentication = builder.Services.AddAuthentication(o => o.DefaultScheme = byDefault);
             foreach (var name in names)
