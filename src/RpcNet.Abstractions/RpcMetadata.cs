@@ -7,15 +7,18 @@ namespace RpcNet;
 /// <summary>
 /// Key-value pairs that are sent with a call, like HTTP headers. Keys consist of ASCII letters, digits, '-', '_' and '.'. They aren't
 /// case-sensitive and are sent in lower case. A value is text, or bytes if the key ends with "-bin". A key can have several values, and the
-/// order is kept. Not safe for concurrent writes.
+/// order is kept. A value that a filter adds to a received request replaces the caller's values of that key. Not safe for concurrent writes.
 /// </summary>
 public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMetadataValue>>
 {
     private readonly bool _frozen;
 
-    /// <summary>Entries are only ever added, so a snapshot can share the array.</summary>
+    /// <summary>Entries never change within an array, so a snapshot can share it.</summary>
     private KeyValuePair<string, RpcMetadataValue>[] _entries;
     private RpcMetadata? _snapshot;
+
+    /// <summary>How many of the first entries came from a caller. An added value replaces the caller's values of its key.</summary>
+    private int _received;
 
     /// <summary>Creates an empty collection.</summary>
     public RpcMetadata()
@@ -123,6 +126,21 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             entry.Value.IsBinary ? new(entry.Key, new RpcMetadataValue(entry.Value.Bytes.ToArray())) : entry;
     }
 
+    /// <summary>Notes that all entries so far came from a caller.</summary>
+    internal void MarkReceived() => _received = Count;
+
+    /// <summary>Returns a collection with the same entries, which can be changed.</summary>
+    internal RpcMetadata Copy() => new([.. Entries], Count, frozen: false) { _received = _received };
+
+    private void RemoveReceived(string key)
+    {
+        KeyValuePair<string, RpcMetadataValue>[] kept = [.. Entries.Where((entry, index) => index >= _received || entry.Key != key)];
+        _received -= Count - kept.Length;
+        _entries = kept;
+        _snapshot = null;
+        Count = kept.Length;
+    }
+
     private void Add(string key, RpcMetadataValue value)
     {
         if (_frozen)
@@ -151,6 +169,11 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
         if (key.EndsWith("-bin", StringComparison.Ordinal) != value.IsBinary)
         {
             throw new ArgumentException($"'{key}': binary values, and only they, have keys that end in \"-bin\".", nameof(key));
+        }
+
+        if (_received > 0 && TryGet(key, out _))
+        {
+            RemoveReceived(key);
         }
 
         if (Count == _entries.Length)

@@ -23,25 +23,28 @@ public static class RpcNetBuilderExtensions
     public static IRpcNetBuilder AddService<[DynamicallyAccessedMembers(Reflected)] TService, [DynamicallyAccessedMembers(Reflected)] TImplementation>(
         this IRpcNetBuilder builder)
         where TService : class
-        where TImplementation : class, TService
-    {
-        var registration = RpcNetBuilder.ServerOf(builder);
-        var methods = BoundMethods<TService>.Find();
-        if (!typeof(TImplementation).IsAbstract)
-        {
-            builder.Services.TryAddTransient<TImplementation>();
-        }
+        where TImplementation : class, TService => Serve<TService, TImplementation>(builder, decorated: null);
 
+    /// <summary>Serves a contract with a decorator, and applies the attributes of the class behind it.</summary>
+    /// <remarks>
+    /// The decorator gets the class in any way that it likes, so this method doesn't register the class. The decorator's own [Authorize]
+    /// attributes apply too, but its [AllowAnonymous] doesn't open a method.
+    /// </remarks>
+    /// <typeparam name="TService">The contract.</typeparam>
+    /// <typeparam name="TImplementation">The class that does the work. Its attributes, such as [Authorize], apply to all calls.</typeparam>
+    /// <typeparam name="TDecorator">The class that gets the calls, or a type for which the container has one, such as the contract.</typeparam>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">TService is no contract.</exception>
+    public static IRpcNetBuilder AddService<
+        [DynamicallyAccessedMembers(Reflected)] TService,
+        [DynamicallyAccessedMembers(Reflected)] TImplementation,
+        [DynamicallyAccessedMembers(Reflected)] TDecorator>(this IRpcNetBuilder builder)
+        where TService : class
+        where TImplementation : class, TService
+        where TDecorator : class, TService
+    {
         KeptClasses.Add(typeof(TImplementation));
-        var served = new ServedObject(
-            typeof(TService),
-            typeof(TImplementation),
-            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TImplementation)));
-        registration.AddService(
-            static map => map.AddService<TService>(static call => call.Services!.GetRequiredService<TImplementation>()),
-            methods,
-            served);
-        return builder;
+        return Serve<TService, TDecorator>(builder, typeof(TImplementation));
     }
 
     /// <summary>Serves a contract with one object for all calls.</summary>
@@ -203,6 +206,33 @@ public static class RpcNetBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(serializer);
         RpcNetBuilder.ServerOf(builder).Serializers.Add(serializer);
+        return builder;
+    }
+
+    private static IRpcNetBuilder Serve<[DynamicallyAccessedMembers(Reflected)] TService, [DynamicallyAccessedMembers(Reflected)] TServed>(
+        IRpcNetBuilder builder, Type? decorated)
+        where TService : class
+        where TServed : class, TService
+    {
+        var registration = RpcNetBuilder.ServerOf(builder);
+        var methods = BoundMethods<TService>.Find();
+        if (!typeof(TServed).IsAbstract)
+        {
+            builder.Services.TryAddTransient<TServed>();
+        }
+
+        KeptClasses.Add(typeof(TServed));
+        var served = new ServedObject(
+            typeof(TService),
+            typeof(TServed),
+            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TServed)))
+        {
+            Decorated = decorated,
+        };
+        registration.AddService(
+            static map => map.AddService<TService>(static call => call.Services!.GetRequiredService<TServed>()),
+            methods,
+            served);
         return builder;
     }
 

@@ -38,8 +38,7 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
             .FirstOrDefault(code => code.Contract == contract.ServiceType);
         if (client is null && served is not null)
         {
-            var implementation = served.FindClass() ?? served.Declared;
-            return new ServiceBackend(contract.ServiceType, client: null, services) { Implementation = implementation };
+            return new ServiceBackend(contract.ServiceType, client: null, services) { Implementation = served.Classes[^1] };
         }
 
         var (type, names) = (contract.ServiceType.Name, registration?.Clients.Where(c => c.ServiceType == contract.ServiceType).Select(static c => c.Name).Distinct().ToList() ?? []);

@@ -17,6 +17,9 @@ internal sealed class TestHostMarker(int port)
     /// </summary>
     public Func<string, Type?, string>? Redirect { get; init; }
 
+    /// <summary>Whether the host serves only fakes of the services that a test's application calls.</summary>
+    public bool IsStandIn { get; init; }
+
     /// <summary>Notes a channel without keeping it alive.</summary>
     public void AddChannel(RpcInvoker channel) => _channels.Add(channel, null);
 

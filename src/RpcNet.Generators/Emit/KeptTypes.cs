@@ -6,7 +6,7 @@ namespace RpcNet.Generators.Emit;
 
 /// <summary>
 /// Makes the trimmer keep what a server reads by reflection: the attributes of services, such as [Authorize] and
-/// [RpcConcurrencyLimit], and the fields in which a decorator holds another service.
+/// [RpcConcurrencyLimit].
 /// </summary>
 internal static class KeptTypes
 {

@@ -17,11 +17,7 @@ internal sealed class Activation<[DynamicallyAccessedMembers(DynamicallyAccessed
         var handle = activator.Create(call.Services!);
         try
         {
-            if (GrpcServerCallContext.CallOf(call).Method.Guard is { } guard)
-            {
-                await guard.CheckServiceAsync(call, handle.Instance).ConfigureAwait(false);
-            }
-
+            GrpcServerCallContext.CallOf(call).Method.Guard?.CheckService?.Invoke(handle.Instance);
             return await use(handle.Instance).ConfigureAwait(false);
         }
         finally

@@ -37,8 +37,6 @@ internal sealed class AuthorizationAudit(ILoggerFactory loggers, TimeProvider ti
 
     public void Revoked(ITransportConnection connection, string complaint) => AuthorizationLog.Revoked(_logger, connection.RemoteEndPoint, complaint);
 
-    public void SchemeUnused(string scheme, string validator) => AuthorizationLog.SchemeUnused(_logger, scheme, validator);
-
     public void TokenAccepted(RpcCallContext context)
     {
         if (_logger.IsEnabled(LogLevel.Debug))

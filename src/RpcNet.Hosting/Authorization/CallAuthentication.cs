@@ -40,9 +40,7 @@ internal sealed class CallAuthentication(
         string? failure = null;
         foreach (var authenticator in MayHaveToken(context) ? authenticators : [])
         {
-            var result = authenticator is ISchemeAuthenticator named
-                ? await named.AuthenticateAsync(context, schemes).ConfigureAwait(false)
-                : await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
+            var result = await AskAsync(authenticator, context, schemes).ConfigureAwait(false);
             if (result.User is not { } user)
             {
                 failure ??= result.Failure;
@@ -71,6 +69,24 @@ internal sealed class CallAuthentication(
         }
 
         return new CallerIdentity(context.User, Failure: failure);
+    }
+
+    /// <summary>An authenticator doesn't see what a site's filters have added to an outside call, because that may be the site's key.</summary>
+    private static async ValueTask<RpcAuthenticationResult> AskAsync(
+        IRpcAuthenticator authenticator, ServerCallContext context, IReadOnlyList<string> schemes)
+    {
+        var all = context.RequestMetadata;
+        context.RequestMetadata = context.Call.OutsideMetadata ?? all;
+        try
+        {
+            return authenticator is ISchemeAuthenticator named
+                ? await named.AuthenticateAsync(context, schemes).ConfigureAwait(false)
+                : await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            context.RequestMetadata = all;
+        }
     }
 
     /// <summary>As <see cref="Accept"/>. A call that has waited must still be that of the user who has joined the line.</summary>
@@ -160,6 +176,12 @@ internal sealed class CallAuthentication(
         audit.TokenAccepted(context);
         return null;
     }
+
+    /// <summary>Why a process's certificate doesn't meet a rule that asks for a user.</summary>
+    public string ExplainProcess(RpcCallContext context) => !AcceptsTokens && context.RequestMetadataOrNull?["authorization"] is not null
+        ? "The client has a token, but this server doesn't accept tokens. Call AddRpcNet().AddJwtBearer()."
+        : "The caller is a process with a certificate, but the method asks for a user. "
+            + "To admit processes too, write [Authorize(AuthenticationSchemes = \"Bearer,Certificate\")] with your users' scheme.";
 
     /// <summary>Why a caller without invalid credentials has no identity.</summary>
     public string ExplainAnonymous(RpcCallContext context) =>

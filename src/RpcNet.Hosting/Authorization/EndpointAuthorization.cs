@@ -1,7 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Authorization.Infrastructure;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
@@ -12,59 +10,34 @@ namespace RpcNet.Hosting.Authorization;
 internal sealed class EndpointAuthorization(
     ServedObject served, MethodAuthorization method, Func<MethodRules> rules, IServiceProvider services)
 {
-    private MethodRule? _rule;
-    private volatile bool _isKnown;
+    /// <summary>The rules of the method and the endpoint together; null until the endpoints are final.</summary>
+    private volatile MethodRule? _rule;
 
-    public Type Class => served.Declared;
+    public ValueTask AuthorizeAsync(RpcCallContext context) => _rule is { } rule ? method.AuthorizeAsync(context, rule) : ReadAndAuthorizeAsync(context);
 
-    public ValueTask AuthorizeAsync(RpcCallContext context) =>
-        _isKnown && _rule is null ? method.AuthorizeAsync(context) : CheckAsync(context);
-
-    /// <summary>Whether the method has a policy, and any client certificate meets it.</summary>
-    public async Task<bool> IsMetByCertificateAsync()
-    {
-        try
-        {
-            AuthorizationPolicy[] all = [.. method.Rule.Policies, .. (await ReadRuleAsync().ConfigureAwait(false))?.Policies ?? []];
-            return all.Length > 0 && all.All(static p => p.AuthenticationSchemes.Count == 0)
-                && all.SelectMany(static p => p.Requirements).All(static r => r is DenyAnonymousAuthorizationRequirement);
-        }
-        catch (Exception e) when (e is RpcNetStartupException or InvalidOperationException)
-        {
-            // The calls fail, and the log then says why.
-            return false;
-        }
-    }
-
-    private async ValueTask CheckAsync(RpcCallContext context)
-    {
-        var rule = _isKnown ? _rule : await ReadRuleAsync().ConfigureAwait(false);
-
-        // A caller must meet both rules, so the schemes of either rule include all that can succeed.
-        var schemes = rule is null || method.Rule.Schemes.Count > 0 ? method.Rule.Schemes : rule.Schemes;
-        await method.AuthorizeAsync(context, schemes).ConfigureAwait(false);
-        if (rule is not null)
-        {
-            await method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<MethodRule?> ReadRuleAsync()
+    private async ValueTask ReadAndAuthorizeAsync(RpcCallContext context)
     {
         var (metadata, isFinal) = served.FindEndpoints!(method.Method, services);
         var own = MethodAttributes.Read(served.Contract, method.Method, served.Declared);
-        var added = metadata
+        var attributes = metadata
             .Where(m => m is IAllowAnonymous || (m is IAuthorizeData or IAuthorizationRequirementData or AuthorizationPolicy && !own.Exists(a => a.Attribute.Equals(m))))
             .Select(m => new PlacedAttribute(served.Declared, m))
             .ToList();
-        var rule = added.Exists(static a => a.Opens) ? null : await rules().ReadAttributesAsync(added).ConfigureAwait(false);
-        rule = rule is null ? null : rule with { Source = $"RequireAuthorization on the endpoint of {served.Declared.Name}" };
+        var rule = method.Rule;
+        if (!attributes.Exists(static a => a.Opens) && await rules().ReadAttributesAsync(attributes).ConfigureAwait(false) is { } added)
+        {
+            // A caller must meet both rules, so the schemes of either rule include all that can succeed.
+            rule = rule.And(added with { Source = $"RequireAuthorization on the endpoint of {served.Declared.Name}" }) with
+            {
+                Schemes = rule.Schemes.Count > 0 ? rule.Schemes : added.Schemes,
+            };
+        }
+
         if (isFinal)
         {
             _rule = rule;
-            _isKnown = true;
         }
 
-        return rule;
+        await method.AuthorizeAsync(context, rule).ConfigureAwait(false);
     }
 }

@@ -6,13 +6,15 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Hosting.Authorization;
 
 /// <summary>A user as a member passes it on. design/wire-protocol.md has the format.</summary>
-internal sealed partial record ForwardedUser(ForwardedUser.Identity[] Identities, string[] Schemes, DateTimeOffset? Expires)
+internal sealed partial record ForwardedUser(
+    ForwardedUser.Identity[] Identities, string[] Schemes, DateTimeOffset? Expires,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Process = false)
 {
     /// <summary>Returns no bytes for a caller who isn't authenticated.</summary>
     public static byte[] Write(CallerIdentity? caller, IReadOnlyCollection<string> claimTypes) => caller is not { IsAuthenticated: true }
         ? []
         : JsonSerializer.SerializeToUtf8Bytes(
-            new([.. caller.User.Identities.Select(i => Identity.Of(i, claimTypes))], [.. caller.Schemes.Distinct()], caller.Expires),
+            new([.. caller.User.Identities.Select(i => Identity.Of(i, claimTypes))], [.. caller.Schemes.Distinct()], caller.Expires, caller.IsProcess),
             Json.Default.ForwardedUser);
 
     /// <summary>Returns null for no bytes.</summary>
@@ -20,7 +22,13 @@ internal sealed partial record ForwardedUser(ForwardedUser.Identity[] Identities
     public static CallerIdentity? Read(byte[] bytes)
     {
         var user = bytes.Length == 0 ? null : NotNull(JsonSerializer.Deserialize(bytes, Json.Default.ForwardedUser));
-        return user is null ? null : new(new(user.Identities.Select(static i => NotNull(i).Restore())), user.Schemes, user.Expires)
+        if (user is null)
+        {
+            return null;
+        }
+
+        var label = user.Process ? CertificateIdentity.Process : null;
+        return new(new(user.Identities.Select(i => NotNull(i).Restore(label))), user.Schemes, user.Expires)
         {
             ForwardedClaims = user.Identities.SelectMany(static i => i.Claims).Select(static c => c.Type),
         };
@@ -48,11 +56,14 @@ internal sealed partial record ForwardedUser(ForwardedUser.Identity[] Identities
             return new Identity(type, identity.NameClaimType, identity.RoleClaimType, [.. claims]);
         }
 
-        public ClaimsIdentity Restore() => new(
+        public ClaimsIdentity Restore(string? label) => new(
             Claims.SelectMany(static c => NotNull(c).Values, static (c, value) => new Claim(c.Type, NotNull(value), c.ValueType, c.Issuer)),
             Type,
             NameType,
-            RoleType);
+            RoleType)
+        {
+            Label = label,
+        };
     }
 
     /// <summary>Claims that differ only in their values, such as a user's roles.</summary>

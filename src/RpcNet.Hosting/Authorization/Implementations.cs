@@ -8,36 +8,26 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RpcNet.Hosting.Authorization;
 
 /// <summary>The application's classes that implement a contract, including those that only a factory or a method creates.</summary>
-/// <param name="Classes">The classes that exist at the start.</param>
-/// <param name="Interceptors">The classes that can get the calls of a proxy that's generated at run time.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = ContractMethods.Kept)]
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = ContractMethods.Kept)]
-internal sealed record Implementations(List<Type> Classes, List<Type> Interceptors)
+internal static class Implementations
 {
     private static readonly ConcurrentDictionary<Type, Type[]> InAssemblies = new();
 
-    public static Implementations Find(Type contract, IServiceCollection services)
+    public static IEnumerable<Type> Find(Type contract, IServiceCollection services)
     {
         // The cache would keep a plugin loaded, and would lack the classes of its next version.
         var hasPlugins = Array.Exists(AppDomain.CurrentDomain.GetAssemblies(), static a => a.IsCollectible && !a.IsDynamic);
-        var types = (hasPlugins ? Scan(contract) : InAssemblies.GetOrAdd(contract, Scan)).Union(Registered(services)).ToList();
-        return new(types.FindAll(t => Implements(t, contract)), types.FindAll(IsInterceptor));
+        var scanned = hasPlugins ? Scan(contract) : InAssemblies.GetOrAdd(contract, Scan);
+        return scanned.Union(Registered(services).Where(type => Implements(type, contract)));
     }
 
     /// <summary>Returns the classes that registrations name.</summary>
-    public static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
+    private static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
         ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()
         : d.ImplementationType ?? d.ImplementationInstance?.GetType()).OfType<Type>();
 
-    /// <summary>Whether the code of a class can name another class, which isn't so if that is private to a third one.</summary>
-    public static bool CanName(Type? type, Type other) =>
-        !other.IsNestedPrivate || (type is not null && (type == other.DeclaringType || CanName(type.DeclaringType, other)));
-
     private static bool Implements(Type type, Type contract) =>
         !type.IsAbstract && type.IsAssignableTo(contract) && !ContractMethods.IsClient(type);
-
-    private static bool IsInterceptor(Type type) => !type.IsAbstract && !type.Assembly.IsDynamic
-        && (type.IsSubclassOf(typeof(DispatchProxy)) || type.GetInterface("Castle.DynamicProxy.IInterceptor") is not null);
 
     private static Type[] Scan(Type contract)
     {
@@ -52,7 +42,7 @@ internal sealed record Implementations(List<Type> Classes, List<Type> Intercepto
             var knowsContract = assembly == contract.Assembly || references?.Any(r => r.Name == own) != false;
             if (knowsContract && seen.Add(assembly))
             {
-                found.AddRange(GetTypes(assembly).Where(t => Implements(t, contract) || IsInterceptor(t)));
+                found.AddRange(GetTypes(assembly).Where(t => Implements(t, contract)));
 
                 // An assembly that only a factory uses isn't loaded yet.
                 references?.Where(IsOfApplication).Select(Load).OfType<Assembly>().ToList().ForEach(pending.Push);

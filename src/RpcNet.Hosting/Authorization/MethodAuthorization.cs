@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
 using RpcNet.Server.Internal;
 
@@ -16,29 +17,55 @@ internal sealed class MethodAuthorization(
 
     /// <summary>Runs before the arguments of a call are read.</summary>
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied; the reason is only in the log.</exception>
-    public ValueTask AuthorizeAsync(RpcCallContext context) => AuthorizeAsync(context, Rule.Schemes);
+    public ValueTask AuthorizeAsync(RpcCallContext context) => AuthorizeAsync(context, Rule);
 
-    /// <summary>Applies the method's rule to the user of one of these schemes, or else of the default scheme.</summary>
-    public ValueTask AuthorizeAsync(RpcCallContext context, IReadOnlyList<string> schemes)
+    /// <summary>Applies the method's rule, or one that adds to it.</summary>
+    /// <inheritdoc cref="AuthorizeAsync(RpcCallContext)" path="/exception"/>
+    public ValueTask AuthorizeAsync(RpcCallContext context, MethodRule rule)
     {
-        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveUser((ServerCallContext)context) || TransformsClaims)
+        var isSimple = rule is { Policies: [], Problem: null, AsksForUser: false };
+        if (!isSimple || authentication.MayHaveUser((ServerCallContext)context) || TransformsClaims)
         {
-            return AuthenticateAsync((ServerCallContext)context, schemes);
+            return AuthenticateAsync((ServerCallContext)context, rule);
         }
 
-        return !Rule.NeedsUser || context.PeerCertificate is not null ? ValueTask.CompletedTask : throw Unauthenticated(Rule, context, reason: null);
+        return !rule.NeedsUser || context.PeerCertificate is not null ? ValueTask.CompletedTask : throw Unauthenticated(rule, context, reason: null);
     }
 
-    /// <summary>Applies a rule to the caller that AuthorizeAsync has found, even if a filter has set another user since.</summary>
-    /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied.</exception>
-    public async ValueTask CheckAsync(MethodRule rule, ServerCallContext context)
+    private async ValueTask AuthenticateAsync(ServerCallContext context, MethodRule rule)
+    {
+        var caller = await authentication.AuthenticateAsync(context, rule.Schemes).ConfigureAwait(false);
+        if (rule.Exempt is { } exempt && exempt.Judge(context) is null)
+        {
+            return;
+        }
+
+        if (TransformsClaims && caller is { IsAuthenticated: true, IsTransformed: false })
+        {
+            context.User = await transformation.TransformAsync(caller.User, context.Services!).ConfigureAwait(false);
+            caller = caller with { User = context.User };
+        }
+
+        context.Call.Caller = caller;
+        if (caller.IsProcess && rule is { AsksForUser: true, NamesCertificates: false })
+        {
+            // A site's visitor without a token calls with the site's certificate, and must get no more than any stranger.
+            // An authorization handler can read the user from the context too.
+            context.User = new ClaimsPrincipal(new ClaimsIdentity());
+            await CheckAsync(rule, context, new CallerIdentity(context.User, Failure: authentication.ExplainProcess(context))).ConfigureAwait(false);
+            context.User = caller.User;
+        }
+
+        await CheckAsync(rule, context, caller).ConfigureAwait(false);
+    }
+
+    private async ValueTask CheckAsync(MethodRule rule, ServerCallContext context, CallerIdentity caller)
     {
         if (rule.Problem is { } problem)
         {
             throw Denied(rule, context, problem);
         }
 
-        var caller = context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
         if (rule.NeedsUser || rule.Policies.Length > 0 || caller.IsAuthenticated)
         {
             context.Call.OnRestricted();
@@ -63,24 +90,6 @@ internal sealed class MethodAuthorization(
                 throw caller.IsAuthenticated ? Denied(rule, context, Explain(result.Failure)) : Unauthenticated(rule, context, caller.Failure);
             }
         }
-    }
-
-    private async ValueTask AuthenticateAsync(ServerCallContext context, IReadOnlyList<string> schemes)
-    {
-        var caller = await authentication.AuthenticateAsync(context, schemes).ConfigureAwait(false);
-        if (Rule.Exempt is { } exempt && exempt.Judge(context) is null)
-        {
-            return;
-        }
-
-        if (TransformsClaims && caller is { IsAuthenticated: true, IsTransformed: false })
-        {
-            context.User = await transformation.TransformAsync(caller.User, context.Services!).ConfigureAwait(false);
-            caller = caller with { User = context.User };
-        }
-
-        context.Call.Caller = caller;
-        await CheckAsync(Rule, context).ConfigureAwait(false);
     }
 
     private RpcFaultException Unauthenticated(MethodRule rule, RpcCallContext context, string? reason)

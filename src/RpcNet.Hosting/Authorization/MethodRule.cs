@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Authorization.Infrastructure;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
@@ -15,6 +15,11 @@ internal sealed record MethodRule(string Source, bool NeedsUser, params Authoriz
     /// <summary>The authentication schemes that callers can use besides the default one. A rule that's added names no further ones.</summary>
     public IReadOnlyList<string> Schemes { get; init; } = [];
 
+    /// <summary>Whether a process's certificate counts only if the method names its scheme.</summary>
+    public bool AsksForUser { get; init; }
+
+    public bool NamesCertificates => Array.Exists(Policies, static p => p.AuthenticationSchemes.Contains(CertificateIdentity.Type));
+
     /// <summary>Who is admitted even if the policies refuse them; null for nobody.</summary>
     public ControlRequirement? Exempt { get; init; }
 
@@ -24,12 +29,14 @@ internal sealed record MethodRule(string Source, bool NeedsUser, params Authoriz
     /// <summary>What refused callers are told. The application's rules are nobody's business, so they only learn that the log has the reason.</summary>
     public string Advice { get; init; } = "See the server's log for the reason.";
 
-    public static MethodRule From(string source, AuthorizationPolicy policy) =>
-        new(source, policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy) { Schemes = policy.AuthenticationSchemes };
-
     public static MethodRule Unknown(string problem) => new("methods with unknown attributes are refused", NeedsUser: false) { Problem = problem };
 
     /// <summary>Admits only the callers that both rules admit.</summary>
     public MethodRule And(MethodRule other) =>
-        new($"{Source} and {other.Source}", NeedsUser || other.NeedsUser, [.. Policies.Union(other.Policies)]) { Problem = Problem ?? other.Problem, Schemes = Schemes };
+        new($"{Source} and {other.Source}", NeedsUser || other.NeedsUser, [.. Policies.Union(other.Policies)])
+        {
+            Problem = Problem ?? other.Problem,
+            Schemes = Schemes,
+            AsksForUser = AsksForUser || other.AsksForUser,
+        };
 }

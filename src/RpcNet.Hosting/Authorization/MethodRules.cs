@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Infrastructure;
 using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.Hosting.Authorization;
@@ -8,7 +9,9 @@ namespace RpcNet.Hosting.Authorization;
 /// <param name="isDevelopment">Whether the environment is Development.</param>
 /// <param name="policies">The application's policies.</param>
 /// <param name="peers">Who is a member or an operator.</param>
-internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, IAuthorizationPolicyProvider policies, PeerVerdicts peers)
+/// <param name="knowsUsers">Whether the application's rules ask for a user. See <see cref="KnownUsers"/>.</param>
+internal sealed class MethodRules(
+    RpcNetSettings settings, bool isDevelopment, IAuthorizationPolicyProvider policies, PeerVerdicts peers, bool knowsUsers)
 {
     /// <summary>Probes call it without an identity.</summary>
     private const string Health = "rpcnet.Health/";
@@ -32,7 +35,12 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
         {
             // Keys that name these services say who else may use them. Operators and members don't lose the control.
             return MethodPatterns.Find(_options.Methods.Keys, method, isBuiltIn: true) is [.., var longest] && !IsEmpty(longest)
-                ? await ReadConfiguredAsync(longest).ConfigureAwait(false) with { NeedsUser = !IsAnonymous(longest), Exempt = CreateControlRequirement(method) }
+                ? await ReadConfiguredAsync(longest).ConfigureAwait(false) with
+                {
+                    NeedsUser = !IsAnonymous(longest),
+                    AsksForUser = false,
+                    Exempt = CreateControlRequirement(method),
+                }
                 : CreateControlRule(method) with { IsInternal = true };
         }
 
@@ -43,8 +51,16 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
             rule = IsAnonymous(pattern) ? fromCode ?? configured : rule.And(configured);
         }
 
-        return rule with { IsInternal = isBuiltIn && rule.Policies is [] };
+        // RpcNet's own methods are for processes.
+        return rule with { IsInternal = isBuiltIn && rule.Policies is [], AsksForUser = rule.AsksForUser && !isBuiltIn };
     }
+
+    private MethodRule CreateRule(string source, AuthorizationPolicy policy) =>
+        new(source, NeedsUser: policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy)
+        {
+            Schemes = policy.AuthenticationSchemes,
+            AsksForUser = knowsUsers,
+        };
 
     private bool IsEmpty(string pattern) => EmptyPermissions.IsEmpty(_options.Methods[pattern]);
 
@@ -54,7 +70,7 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
     {
         if (!isBuiltIn && await policies.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback)
         {
-            return MethodRule.From("the FallbackPolicy", fallback);
+            return CreateRule("the FallbackPolicy", fallback);
         }
 
         var allowsAnonymous = _options.AllowAnonymous ?? isDevelopment;
@@ -97,11 +113,11 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
         var source = $"{Section}:Methods:{pattern} = {value}";
         if (IsAnonymous(pattern) || value.Equals(MethodPatterns.Authenticated, StringComparison.OrdinalIgnoreCase))
         {
-            return new MethodRule(source, NeedsUser: !IsAnonymous(pattern));
+            return new MethodRule(source, NeedsUser: !IsAnonymous(pattern)) { AsksForUser = knowsUsers && !IsAnonymous(pattern) };
         }
 
         return await policies.GetPolicyAsync(value).ConfigureAwait(false) is { } policy
-            ? MethodRule.From(source, policy)
+            ? CreateRule(source, policy)
             : throw new RpcNetStartupException(
                 $"{Section}:Methods:{pattern} = '{value}': must be {MethodPatterns.Authenticated}, {MethodPatterns.Anonymous}, or the name of a policy that the "
                 + "application adds with AddAuthorizationCore(o => o.AddPolicy(…)).");
@@ -125,8 +141,8 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
         try
         {
             return await CombineAsync(policies, attributes.ConvertAll(static a => a.Attribute)).ConfigureAwait(false) is { } policy
-                ? MethodRule.From(source, policy)
-                : new MethodRule(source, NeedsUser: true);
+                ? CreateRule(source, policy)
+                : new MethodRule(source, NeedsUser: true) { AsksForUser = knowsUsers };
         }
         catch (InvalidOperationException e)
         {

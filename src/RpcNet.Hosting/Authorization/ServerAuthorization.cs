@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
@@ -21,22 +20,16 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     private readonly ClaimsTransformation _transformation = new(services);
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();
     private readonly List<MethodAuthorization> _methods = [];
-    private readonly Dictionary<RpcMethod, ObjectAuthorization> _objects = [];
-    private readonly Dictionary<Type, Implementations> _implementations = [];
-    private readonly Dictionary<ServedObject, RegisteredClasses> _registered = [];
-    private readonly List<EndpointAuthorization> _endpoints = [];
+    private readonly Dictionary<ServedObject, IgnoredRules> _ignored = [];
     private readonly RpcNetRegistration _process = services.GetRequiredService<RpcNetRegistration>();
-
-    private AuthorizationWarnings Warnings =>
-        field ??= new(_process, services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<ILoggerFactory>());
 
     private MethodRules Rules => field ??= new MethodRules(
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider,
-        services.GetRequiredService<PeerVerdicts>());
+        services.GetRequiredService<PeerVerdicts>(), KnownUsers.Exist(services));
 
     /// <summary>Reads the rules of all methods. The server then listens.</summary>
     /// <param name="clients">Validates the certificates of clients; null accepts none.</param>
-    /// <exception cref="RpcNetStartupException">A policy doesn't exist, or nobody could call a method.</exception>
+    /// <exception cref="RpcNetStartupException">A policy doesn't exist, a rule wouldn't apply, or nobody could call a method.</exception>
     public async Task PrepareAsync(PeerCertificateValidator? clients)
     {
         var settings = services.GetRequiredService<RpcNetSettings>();
@@ -45,6 +38,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             .Where(s => s.Declared.IsAbstract && container?.IsService(s.Declared) == false)
             .Select(static s => $"{s.Declared} isn't registered in the container. Register a class for it, or name the class in AddService.")
             .ToList();
+        problems.AddRange(_ignored.Values.SelectMany(static rules => rules.FindProblems()));
         foreach (var method in _methods)
         {
             try
@@ -77,21 +71,6 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         {
             throw new RpcNetStartupException([.. problems.Distinct()]);
         }
-
-        var adopted = _objects.SelectMany(static o => o.Value.FindAdopted(), static (o, a) => (o.Key, a.Inner, a.Outer));
-        Warnings.ReportAdoptedRules([.. adopted]);
-        Warnings.ReportHiddenRules([.. _objects.SelectMany(static o => o.Value.FindHidden(), static (o, h) => (o.Key, h.Inner, h.Outer))]);
-        if (registration.HasServices && !_authentication.AcceptsTokens)
-        {
-            Warnings.ReportUnusedHandlers();
-        }
-
-        if (clients is not null && _endpoints.Count > 0)
-        {
-            // Only then does the web server have its endpoints.
-            var started = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
-            started.Register(() => Warnings.ReportCertificatesAsync(_endpoints).GetAwaiter().GetResult());
-        }
     }
 
     /// <summary>Called once for each method, while the server is created.</summary>
@@ -104,27 +83,19 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             return new CallGuard(authorization.AuthorizeAsync);
         }
 
-        if (!_implementations.TryGetValue(served.Contract, out var classes))
+        if (!_ignored.TryGetValue(served, out var ignored))
         {
-            _implementations[served.Contract] = classes = Implementations.Find(served.Contract, _process.Services);
+            ignored = new IgnoredRules(served, services);
+            _ignored[served] = ignored;
         }
 
-        if (!_registered.TryGetValue(served, out var registered))
-        {
-            var options = services.GetRequiredService<RpcNetSettings>().Options.Authorization;
-            _registered[served] = registered = new RegisteredClasses(served, _process, options);
-        }
-
-        var objects = new ObjectAuthorization(served, authorization, () => Rules, classes, registered, Warnings);
-        _objects[method.Descriptor] = objects;
-        var guard = objects.CreateGuard(canActivate: method.Activate is not null, hasFilters: registration.Filters.Count > 0);
+        ignored.Add(method.Descriptor);
         if (served.FindEndpoints is null)
         {
-            return guard;
+            return new CallGuard(authorization.AuthorizeAsync, ignored.Check);
         }
 
-        _endpoints.Add(new EndpointAuthorization(served, authorization, () => Rules, services));
-        return guard with { CheckCaller = _endpoints[^1].AuthorizeAsync };
+        return new CallGuard(new EndpointAuthorization(served, authorization, () => Rules, services).AuthorizeAsync, ignored.Check);
     }
 
     private async Task<MethodRule> CreateRuleAsync(RpcMethod method)
@@ -135,7 +106,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             attributes = registration.Members.GetValueOrDefault(method.FullName) switch
             {
                 ServedDelegate served => MethodAttributes.Read(served.Handler),
-                ServedObject => _objects[method].ReadKnownAttributes(),
+                ServedObject served => new ServedAttributes(served, method).ReadRules(),
                 _ => BuiltInServices.Contains(method) ? null : throw new InvalidOperationException($"The code behind {method} isn't known."),
             };
         }

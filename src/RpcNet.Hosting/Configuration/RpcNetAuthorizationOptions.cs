@@ -30,9 +30,8 @@ public sealed class RpcNetAuthorizationOptions
     public IDictionary<string, string> Methods { get; set; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The names of registered classes to which no served class passes calls. Otherwise, the [Authorize] attributes of such a class also
-    /// apply to other classes of its contract that may get it from the container. A class that is served, or that a decorator holds in a
-    /// field, keeps its attributes.
+    /// The names of classes that implement a served contract, but that no call of this process reaches through another class. The host
+    /// doesn't start if such a class has [Authorize] or [RpcConcurrencyLimit] attributes that wouldn't apply, unless it's listed here.
     /// </summary>
     /// <value>Default: none. A name is that of the class, with or without its namespace.</value>
     public IList<string> UnreachableClasses { get; set; } = [];

@@ -120,13 +120,6 @@ internal static partial class HostingLog
     public static partial void ClientUsageMissing(ILogger logger, string subject, string key);
 
     [LoggerMessage(
-        2036,
-        LogLevel.Warning,
-        "[RpcConcurrencyLimit] of {Service} doesn't apply to {Method}, because RpcNet can't tell whether that class "
-            + "gets the calls. If it does, move the attribute to the contract, or set RpcNet:Server:ConcurrencyLimits")]
-    public static partial void LimitIgnored(ILogger logger, string service, string method);
-
-    [LoggerMessage(
         2045,
         LogLevel.Warning,
         "{Service} didn't stop within the host's ShutdownTimeout. Pass its stopping token to everything that it awaits")]

@@ -1,12 +1,8 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using RpcNet.Diagnostics;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Queues;
 using RpcNet.Server.Internal;
-using MethodAttributes = RpcNet.Hosting.Authorization.MethodAttributes;
 
 namespace RpcNet.Hosting.Server;
 
@@ -14,7 +10,6 @@ namespace RpcNet.Hosting.Server;
 internal sealed class StatedLimits(ServerRegistration registration, IReadOnlyList<ServerMethod> methods, IServiceProvider services)
 {
     private readonly MethodLimits _limits = new(static message => new RpcNetStartupException(message));
-    private readonly Dictionary<ServedObject, (List<Type> Serving, List<Type> Possible)> _classes = [];
     private readonly Dictionary<ServerMethod, SlotQueue?> _ofAttributes = [];
     private readonly Dictionary<string, SlotQueue> _ofSettings = new(StringComparer.OrdinalIgnoreCase);
 
@@ -42,7 +37,7 @@ internal sealed class StatedLimits(ServerRegistration registration, IReadOnlyLis
             _ofAttributes[method] = _limits.FindQueue(method, FindCode(method) switch
             {
                 ServedDelegate served => [served.Handler.Method],
-                ServedObject served => FindMembers(served, method.Descriptor),
+                ServedObject served => new ServedAttributes(served, method.Descriptor).FindMembers(),
                 _ => [],
             });
         }
@@ -74,66 +69,4 @@ internal sealed class StatedLimits(ServerRegistration registration, IReadOnlyLis
         MethodPatterns.Find(options.ConcurrencyLimits.Keys, method.Descriptor.FullName, isBuiltIn: false).LastOrDefault();
 
     private ServedCode? FindCode(ServerMethod method) => registration.Members.GetValueOrDefault(method.Descriptor.FullName);
-
-    /// <summary>A class whose dependencies are missing mustn't stop a server that doesn't use it.</summary>
-    private static bool IsTrueIfReadable(Func<bool> condition)
-    {
-        try
-        {
-            return condition();
-        }
-        catch (Exception e) when (e is IOException or TypeLoadException or InvalidOperationException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Returns the members whose limits apply, the most specific first, and warns of other limits.</summary>
-    private MemberInfo[] FindMembers(ServedObject served, RpcMethod method)
-    {
-        if (!_classes.TryGetValue(served, out var classes))
-        {
-            classes = FindClasses(served);
-            _classes[served] = classes;
-        }
-
-        var members = classes.Serving.SelectMany(t => Read(t).Index()).OrderBy(static m => m.Index)
-            .Select(static m => m.Item).ToArray();
-        foreach (var type in classes.Possible.Where(t => IsTrueIfReadable(() => Read(t).Except(members).Any(MethodLimits.HasLimit))))
-        {
-            var logger = SafeLogger.Create<StatedLimits>(services.GetService<ILoggerFactory>());
-            HostingLog.LimitIgnored(logger, type.Name, method.FullName);
-        }
-
-        return members;
-
-        MemberInfo[] Read(Type type) => served.Contract.IsInterface
-            ? ContractMethods.FindMembers(served.Contract, method, type)
-            : [MethodAttributes.FindOverride(served.Contract, method.Name, type), type];
-    }
-
-    /// <summary>A factory or a decorator doesn't name the class that does the work, but there may be only one.</summary>
-    private (List<Type> Serving, List<Type> Possible) FindClasses(ServedObject served)
-    {
-        var inner = new InnerServices(served.Contract);
-        var known = served.FindClass();
-        if (known is not null && !IsDecorator(known))
-        {
-            return ([known], []);
-        }
-
-        var registrations = services.GetRequiredService<RpcNetRegistration>().Services;
-        var all = Implementations.Find(served.Contract, registrations).Classes;
-        var working = all.Count == 1 ? all : all.FindAll(t => IsTrueIfReadable(() => !IsDecorator(t)));
-        if (known is null)
-        {
-            return (working.Count == 1 ? working : [served.Declared], all);
-        }
-
-        // A class that the container doesn't have may be that of a remote server, to which the known class forwards.
-        var registered = working.Intersect(Implementations.Registered(registrations)).ToList();
-        return (registered is [var only] ? [known, only] : [known], all);
-
-        bool IsDecorator(Type type) => inner.FindFields(type, inWrappers: true).Length > 0;
-    }
 }

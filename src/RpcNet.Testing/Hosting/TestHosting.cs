@@ -34,18 +34,18 @@ internal static class TestHosting
         builder.Configuration.AddInMemoryCollection(defaults);
         builder.Configuration.AddInMemoryCollection(settings);
         configure(builder);
-        UseInMemory(builder.Services, transport, time);
+        UseInMemory(builder.Services, transport, time, isStandIn);
         configureServices?.Invoke(builder.Services);
         HostStop.AddMarkers(builder.Services);
         return isStandIn ? EmptyFlow.Run(builder.Build) : builder.Build();
     }
 
     /// <summary>Replaces an application's sockets, certificates and clock.</summary>
-    public static void UseInMemory(IServiceCollection services, InMemoryTransport transport, TimeProvider time)
+    public static void UseInMemory(IServiceCollection services, InMemoryTransport transport, TimeProvider time, bool isStandIn = false)
     {
         services.Replace(ServiceDescriptor.Singleton<ITransport>(transport));
         services.Replace(ServiceDescriptor.Singleton(time));
-        services.AddSingleton(new TestHostMarker(Port));
+        services.AddSingleton(new TestHostMarker(Port) { IsStandIn = isStandIn });
         services.AddSingleton(new AgentProbe());
         services.AddSingleton(provider => new StartedHost(provider, transport));
         UseTestCertificates(services);

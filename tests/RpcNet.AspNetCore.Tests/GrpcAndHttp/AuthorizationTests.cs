@@ -19,9 +19,9 @@ public sealed class AuthorizationTests
         ["base class"] = static rpc => rpc.AddService<IContract, DerivedContract>().AddGrpcService<OnBaseClass>(),
         ["registered subclass"] = static rpc =>
             rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services.AddScoped<GrpcProbe, OnClass>().AddScoped<Contract, AdminContract>(),
-        ["factory"] = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services
-            .AddScoped<GrpcProbe>(static p => new OnClass(p.GetRequiredService<Script>()))
-            .AddScoped<Contract>(static p => new AdminContract(p.GetRequiredService<Script>())),
+        ["factory"] = static rpc => rpc.AddService<IContract, AdminContract, Contract>().AddGrpcService<OnClass>().Services
+            .AddScoped<OnClass>(static p => new OnBaseClass(p.GetRequiredService<Script>()))
+            .AddScoped(static p => new Contract(p.GetRequiredService<Script>())),
         ["fallback policy"] = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services
             .Configure<AuthorizationOptions>(static o => o.FallbackPolicy = new AuthorizationPolicyBuilder().RequireRole("admin").Build()),
         ["setting"] = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services
@@ -40,8 +40,7 @@ public sealed class AuthorizationTests
         {
             foreach (var call in DoorMatrixTests.CallsOf(door))
             {
-                // Without a token, a member is known by its certificate, and isn't an admin.
-                Assert.Equal((door, call.Kind, door.IsOutside() ? OnlyAdmins : "PermissionDenied PermissionDenied Ok"), (door, call.Kind, await CallAsAllAsync(deployment, door, call)));
+                Assert.Equal((door, call.Kind, OnlyAdmins), (door, call.Kind, await CallAsAllAsync(deployment, door, call)));
             }
         }
     }
@@ -102,7 +101,7 @@ public sealed class AuthorizationTests
         }.StartAsync();
 
         Assert.Equal(OnlyAdmins, await CallAsAllAsync(deployment, Door.Gateway, new Call(RpcMethodKind.Unary)));
-        Assert.Equal("PermissionDenied PermissionDenied Ok", await CallAsAllAsync(deployment, Door.Grpc, new Call(RpcMethodKind.Bidirectional)));
+        Assert.Equal(OnlyAdmins, await CallAsAllAsync(deployment, Door.Grpc, new Call(RpcMethodKind.Bidirectional)));
     }
 
     /// <summary>The front end has a member's certificate, a token, and a filter that adds a key.</summary>
@@ -147,6 +146,68 @@ public sealed class AuthorizationTests
         }));
     }
 
+    /// <summary>The worker's authenticator believes any "site-key".</summary>
+    [Theory(Timeout = Limit)]
+    [InlineData(null)]
+    [InlineData("globex")]
+    [InlineData("acme")]
+    public async Task Metadata_OfTheSitesFilter_ReplacesTheOutsidersButIdentifiesNobody(string? sent)
+    {
+        await using var deployment = await new Deployment
+        {
+            Serve = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services
+                .AddSingleton<IRpcAuthenticator, SiteKeyAuthenticator>(),
+            ConfigureFront = static builder => builder.Services.AddRpcClient<IContract>().Configure(AddTenant),
+            MapFront = static app =>
+            {
+                app.MapRpcService<IContract>();
+                app.MapRpcGrpcGateway(Deployment.Target, AddTenant);
+            },
+        }.StartAsync();
+        var seen = "";
+        deployment.Script.OnCall = (call, _) => Task.FromResult(seen = $"{call.User.Identity?.Name}|{Describe(call.RequestMetadata)}");
+
+        var headers = sent is null ? [] : new Dictionary<string, string> { ["tenant"] = sent, ["site-key"] = "guess" };
+        foreach (var door in Enum.GetValues<Door>().Where(static d => d.IsOutside() && d != Door.HttpLocal))
+        {
+            foreach (var call in DoorMatrixTests.CallsOf(door))
+            {
+                seen = "refused";
+                await deployment.CallAsync(door, call with { Headers = headers });
+                Assert.Equal((door, "|tenant=acme"), (door, seen));
+            }
+        }
+
+        static void AddTenant(RpcClientOptions options) => options.AddFilter(new RpcInlineFilter(static (call, next) =>
+        {
+            call.RequestMetadata.Add("tenant", "acme");
+            call.RequestMetadata.Add("site-key", "secret");
+            return next(call.WithCancellation(call.CancellationToken));
+        }));
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Metadata_OfAServersFilter_ReplacesTheCallersThroughEveryDoor()
+    {
+        await using var deployment = await new Deployment
+        {
+            Serve = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().AddFilter(static (call, next) =>
+            {
+                call.RequestMetadata.Add("tenant", "acme");
+                return next(call);
+            }),
+        }.StartAsync();
+        var seen = "";
+        deployment.Script.OnCall = (call, _) => Task.FromResult(seen = Describe(call.RequestMetadata));
+
+        foreach (var door in Enum.GetValues<Door>())
+        {
+            seen = "refused";
+            await deployment.CallAsync(door, new Call(RpcMethodKind.Unary) { Headers = new() { ["tenant"] = "globex" } });
+            Assert.Equal((door, "tenant=acme"), (door, seen));
+        }
+    }
+
     [Fact(Timeout = Limit)]
     public async Task UserOfAspNetCore_IsTheCallerOfALocalService_ButNotOfAWorker()
     {
@@ -171,6 +232,9 @@ public sealed class AuthorizationTests
             app.MapRpcService<IContract>();
         }
     }
+
+    private static string Describe(RpcMetadata metadata) =>
+        string.Join(',', metadata.Where(static e => e.Key.EndsWith("tenant", StringComparison.Ordinal)).Select(static e => $"{e.Key}={e.Value}"));
 
     private static async Task<string> CallAsAllAsync(Deployment deployment, Door door, Call call)
     {
@@ -216,5 +280,12 @@ public sealed class AuthorizationTests
     {
         [AllowAnonymous]
         public override Task<Note> Ask(Note request, ServerCallContext context) => base.Ask(request, context);
+    }
+
+    private sealed class SiteKeyAuthenticator : IRpcAuthenticator
+    {
+        public ValueTask<RpcAuthenticationResult> AuthenticateAsync(RpcCallContext context) => context.RequestMetadata["site-key"] is null
+            ? default
+            : new(RpcAuthenticationResult.Success(new(new ClaimsIdentity([new(ClaimTypes.Name, "site")], "Key"))));
     }
 }

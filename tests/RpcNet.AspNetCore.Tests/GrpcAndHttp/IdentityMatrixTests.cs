@@ -199,7 +199,9 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
         yield return ("anonymous", Nobody);
 
         await _d.CallAsync(door, call with { Headers = new() { ["user"] = "bob", ["tenant"] = "acme" } });
-        yield return ("signed in", "bob|acme|||");
+
+        // What a filter adds could be a secret, so an agent gets only the keys that the application names.
+        yield return ("signed in", target == "agents" ? "bob|acme|||" : "bob|acme|bob||");
 
         await _d.CallAsync(door, call.As("bob"));
         yield return ("token", target == "agents" ? Nobody : $"bob{Nobody}");

@@ -54,8 +54,8 @@ public sealed class OutputCacheTests
     [Fact(Timeout = Limit)]
     public async Task Answer_ThatAWrappersServiceGuards_ReachesNoStranger()
     {
-        await using var site = await CachingSite.StartAsync(static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>()
-            .Services.AddScoped<AuthorizationTests.AdminContract>().AddScoped<AuthorizationTests.OnClass>());
+        await using var site = await CachingSite.StartAsync(static rpc =>
+            rpc.AddService<IContract, AuthorizationTests.AdminContract, Contract>().AddGrpcService<AuthorizationTests.OnClass>());
 
         await site.AssertPrivateAsync(new() { [Key] = "admin" });
     }

@@ -52,24 +52,16 @@ public sealed class SameTokensTests
         }
     }
 
-    [Theory(Timeout = 60_000)]
-    [InlineData(false, "401")]
-    [InlineData(true, "200")]
-    public async Task Events_OfTheWebApplication_ApplyUnlessRpcNetHasItsOwnOptions(bool hasOwn, string expected)
+    [Fact(Timeout = 60_000)]
+    public async Task Events_OfTheWebApplication_Apply()
     {
-        await using var servers = await TokenServers.StartAsync(Local, services =>
-        {
+        await using var servers = await TokenServers.StartAsync(Local, static services =>
             services.Configure<JwtBearerOptions>("Bearer", static o => o.Events.OnTokenValidated = static context =>
             {
                 context.Fail("The user is blocked.");
                 return Task.CompletedTask;
-            });
-            if (hasOwn)
-            {
-                services.Configure<RpcJwtBearerOptions>(static o => o.TokenValidationParameters.ClockSkew = TimeSpan.Zero);
-            }
-        });
-        Assert.Equal(["401", expected, "200"], (await servers.AskAsync("Who", Create())).Select(static a => a[..3]));
+            }));
+        Assert.Equal(["401", "401", "200"], (await servers.AskAsync("Who", Create())).Select(static a => a[..3]));
     }
 
     [Fact(Timeout = 60_000)]
@@ -79,7 +71,8 @@ public sealed class SameTokensTests
         await CompareAsync(servers);
         Assert.All(await servers.AskAsync("Admin", Create()), static a => Assert.StartsWith("200", a));
         await using var withCertificate = servers.Worker.Services.GetRequiredService<Hosting.IRpcChannelFactory>().Create($"{servers.Worker.EndPoint}");
-        Assert.StartsWith("200", await TokenServers.CallAsync(withCertificate, "Admin"));
+        Assert.StartsWith("200", await TokenServers.CallAsync(withCertificate, "AdminProcess"));
+        Assert.Equal("401", await TokenServers.CallAsync(withCertificate, "Admin"));
         Assert.Equal("401", await TokenServers.CallAsync(withCertificate, "Who"));
 
         static void Add(IServiceCollection services) => services.AddScoped<IClaimsTransformation, SwapRoles>();

@@ -95,6 +95,7 @@ internal sealed class TokenServers(WebHost web, RpcTestHost worker, IdentityProv
 
     private static IRpcNetBuilder Serve(IServiceCollection services) => services.AddRpcNet()
         .MapUnary<string, string>("t/Who", [Authorize(AuthenticationSchemes = "Bearer")] static (_, call, _) => new(Describe(call.User)))
+        .MapUnary<string, string>("t/AdminProcess", [Authorize(Roles = "admin", AuthenticationSchemes = "Certificate")] static (_, _) => new(""))
         .MapUnary<string, string>("t/Admin", [Authorize(Roles = "admin")] static (_, call, _) => new(Describe(call.User)));
 
     private static string Describe(ClaimsPrincipal user) => $" {user.Identity!.Name} {string.Join(' ', user.Claims.Select(static c => $"{c.Type}={c.Value}").Distinct())}";

@@ -75,7 +75,7 @@ public sealed class ExpirationTests
     }
 
     private Task<RpcTestHost> StartAsync(bool closes, Action<IRpcNetBuilder> serve) => RpcTestHost.StartAsync(
-        builder => serve(builder.Services.AddSingleton<IRpcAuthenticator, Expiring>().AddRpcNet()),
+        builder => serve(builder.Services.AddSingleton<IRpcAuthenticator, Expiring>().AddRpcNet(Places.SetApartTheClasses)),
         new RpcTestHostOptions { Time = _time, Settings = { ["RpcNet:Authorization:CloseOnAuthenticationExpiration"] = $"{closes}" } },
         Token);
 

@@ -94,11 +94,11 @@ public sealed class JwtBearerTests
     {
         await using var host = await StartAsync();
         await using var client = await RpcTestHost.StartAsync(
-            builder => builder.Services.AddSingleton(new TokenSource(Create())).AddRpcClient<IGreeter>($"{host.Host.EndPoint}")
+            builder => builder.Services.AddSingleton(new TokenSource(Create())).AddRpcClient<IShop>($"{host.Host.EndPoint}")
                 .AddBearerToken(static (services, _) => new(services.GetRequiredService<TokenSource>().Value)),
             new RpcTestHostOptions { Network = host.Host.Network },
             Token);
-        Assert.Equal("Hello you", await client.Services.GetRequiredService<IGreeter>().GreetAsync("you", Token));
+        Assert.Equal("Hello you", await client.Services.GetRequiredService<IShop>().GreetAsync("you", Token));
     }
 
     [Fact(Timeout = 60_000)]
@@ -142,7 +142,7 @@ public sealed class JwtBearerTests
 
     private static Task<SecuredHost> StartAsync(Action<RpcNet.Authentication.JwtBearer.RpcJwtBearerOptions>? configure, params (string, string)[] settings) => SecuredHost.StartAsync(
         rpc => rpc
-            .AddService<IGreeter, OnlyTokens>()
+            .AddService<IShop, OnlyTokens>()
             .MapUnary<string, string>("test/Who", static (_, call, _) => new($"{call.User.Identity!.AuthenticationType} {call.User.Identity.Name} {call.User.IsInRole("buyer")}"))
             .AddJwtBearer(configure),
         settings: settings);
@@ -173,14 +173,16 @@ public sealed class JwtBearerTests
 
     private sealed record TokenSource(string Value);
 
+    [RpcService("test.v1.Shop")]
+    public interface IShop
+    {
+        ValueTask<string> GreetAsync(string name, CancellationToken cancellationToken);
+    }
+
     [Authorize(Roles = "buyer", AuthenticationSchemes = "Bearer")]
-    private sealed class OnlyTokens : IGreeter
+    private sealed class OnlyTokens : IShop
     {
         public ValueTask<string> GreetAsync(string name, CancellationToken cancellationToken) => new($"Hello {name}");
-
-        public ValueTask<int> MeasureAsync(string name, CancellationToken cancellationToken) => new(name.Length);
-
-        public IAsyncEnumerable<int> CountAsync(int to, CancellationToken cancellationToken) => AsyncEnumerable.Empty<int>();
     }
 
     /// <summary>An OpenID Connect provider.</summary>

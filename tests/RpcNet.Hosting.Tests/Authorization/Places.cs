@@ -9,6 +9,10 @@ public static class Places
 {
     public static IAsyncEnumerable<int> One => AsyncEnumerable.Range(1, 1);
 
+    /// <summary>Each test serves one of the contract's many classes.</summary>
+    public static void SetApartTheClasses(RpcNetOptions options) =>
+        options.Authorization.UnreachableClasses = [.. typeof(Places).GetNestedTypes().Select(static type => type.Name), "Waiting"];
+
     public interface IKinds
     {
         ValueTask<int> UnaryAsync(CancellationToken token);
@@ -156,9 +160,6 @@ public static class Places
     [AllowAnonymous]
     public sealed class Opened : OnClass;
 
-    [Authorize("Missing")]
-    public sealed class WithUnknownPolicy : Plain;
-
     public class Decorator(IKinds inner) : IWork
     {
         public ValueTask<int> UnaryAsync(CancellationToken token) => inner.UnaryAsync(token);
@@ -172,9 +173,6 @@ public static class Places
 
     [AllowAnonymous]
     public sealed class OpenDecorator(IKinds inner) : Decorator(inner), IOnMethods;
-
-    [Authorize]
-    public sealed class ForAllUsers : Plain;
 
     public class Proxy : DispatchProxy
     {

@@ -39,26 +39,21 @@ public sealed class RegistrationMatrixTests
         ["interface, registered later"] = static (rpc, type, lifetime) => rpc.AddService<IWork, IWork>().Services.Add(new(typeof(IWork), type, lifetime)),
         ["interface with an instance"] = static (rpc, type, _) => Serve<IWork>(rpc, new(typeof(IWork), Create(type))),
         ["subclass"] = static (rpc, type, lifetime) => Serve<Plain>(rpc, new(typeof(Plain), type, lifetime)),
-        ["subclass from a factory"] = static (rpc, type, lifetime) => Serve<Plain>(rpc, new(typeof(Plain), _ => Create(type), lifetime)),
-        ["factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => Create(type), lifetime)),
-        ["keyed"] = static (rpc, type, lifetime) =>
-        {
-            Serve<IWork>(rpc, new(typeof(IWork), static p => p.GetRequiredKeyedService<IWork>("key"), lifetime));
-            rpc.Services.Add(new(typeof(IWork), "key", type, lifetime));
-        },
-        ["decorator"] = static (rpc, type, lifetime) => Serve<Decorator>(rpc, new(typeof(IKinds), type, lifetime)),
-        ["decorator as an instance"] = static (rpc, type, _) => rpc.AddService<IWork>(new Decorator(Create(type))),
-        ["decorators from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new Decorator(new Decorator(Create(type))), lifetime)),
-        ["open decorator in the middle"] = static (rpc, type, _) => rpc.AddService<IWork>(new Decorator(new OpenDecorator(Create(type)))),
-        ["open decorator from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new OpenDecorator(Create(type)), lifetime)),
-        ["Castle's interface proxy"] = static (rpc, type, _) => rpc.AddService(Castle.CreateInterfaceProxyWithTarget(Create(type))),
+        ["subclass from a factory"] = static (rpc, type, lifetime) => Decorate<Plain>(rpc, type, new(typeof(Plain), _ => Create(type), lifetime)),
+        ["factory"] = static (rpc, type, lifetime) => Decorate<IWork>(rpc, type, new(typeof(IWork), _ => Create(type), lifetime)),
+        ["decorator"] = static (rpc, type, lifetime) => Decorate<Decorator>(rpc, type, new(typeof(IKinds), type, lifetime)),
+        ["open decorator"] = static (rpc, type, lifetime) => Decorate<OpenDecorator>(rpc, type, new(typeof(IKinds), type, lifetime)),
+        ["decorators from a factory"] = static (rpc, type, lifetime) =>
+            Decorate<IWork>(rpc, type, new(typeof(IWork), _ => new OpenDecorator(new Decorator(Create(type))), lifetime)),
+        ["Castle's interface proxy"] = static (rpc, type, _) =>
+            Decorate<IWork>(rpc, type, new(typeof(IWork), Castle.CreateInterfaceProxyWithTarget(Create(type)))),
         ["Castle's class proxy"] = static (rpc, type, lifetime) =>
-            Serve<IWork>(rpc, new(typeof(IWork), _ => Castle.CreateClassProxy(type, [typeof(IWork)], new StandardInterceptor()), lifetime)),
+            Decorate<IWork>(rpc, type, new(typeof(IWork), _ => Castle.CreateClassProxy(type, [typeof(IWork)], new StandardInterceptor()), lifetime)),
         ["proxy"] = static (rpc, type, _) =>
         {
             var proxy = DispatchProxy.Create<IWork, Proxy>();
             ((Proxy)proxy).Target = Create(type);
-            rpc.AddService(proxy);
+            Decorate<IWork>(rpc, type, new(typeof(IWork), proxy));
         },
     };
 
@@ -105,37 +100,29 @@ public sealed class RegistrationMatrixTests
     }
 
     [Theory(Timeout = 60_000)]
-    [InlineData("interface", Everyone)]
-    [InlineData("subclass", Everyone)]
-    [InlineData("factory", "Unauthenticated Ok Ok")]
-    public async Task AllowAnonymous_OnTheClass_AdmitsStrangersIfTheClassIsKnownAtStart(string way, string expected)
+    [InlineData("interface")]
+    [InlineData("subclass")]
+    [InlineData("factory")]
+    [InlineData("decorator")]
+    public async Task AllowAnonymous_OnTheClass_AdmitsStrangers(string way)
     {
         await using var host = await StartAsync(rpc => Ways[way](rpc, typeof(Opened), ServiceLifetime.Scoped), "Production");
-        Assert.Equal(expected, await CallAsync<IWork>(host.Connect(name: null)));
+        Assert.Equal(Everyone, await CallAsync<IWork>(host.Connect(name: null)));
     }
 
     [Fact(Timeout = 60_000)]
-    public async Task AllowAnonymous_OnTheDecoratorThatIsRegistered_OpensTheMethod()
-    {
-        await using var host = await StartAsync(
-            static rpc => rpc.AddService<IOnMethods>(new OpenDecorator(new OfContracts())).AddService<IWork>(new OpenDecorator(new OnClass())), "Production");
-        Assert.Equal((Everyone, Everyone), (await CallAsync<IOnMethods>(host.Connect(name: null)), await CallAsync<IWork>(host.Connect(name: null))));
-    }
-
-    [Theory(Timeout = 60_000)]
-    [InlineData(typeof(Opened))]
-    [InlineData(typeof(ForAllUsers))]
-    public async Task Class_ThatAnotherContainerReplaces_DoesNotLendItsAttributes(Type replaced)
+    public async Task Decorator_OfAnotherContainer_HasTheRulesOfTheRegisteredClass()
     {
         await using var host = await RpcTestHost.StartAsync(
-            builder =>
+            static builder =>
             {
-                builder.ConfigureContainer(new AutofacServiceProviderFactory(), static c => c.RegisterType<Plain>().As<IWork>());
-                builder.Services.AddAuthorizationCore(static o => o.FallbackPolicy = new AuthorizationPolicyBuilder().RequireRole("admin").Build());
-                builder.Services.AddSingleton<IRpcAuthenticator, NameAuthenticator>().AddScoped(typeof(IWork), replaced).AddRpcNet().AddService<IWork, IWork>();
+                builder.ConfigureContainer(
+                    new AutofacServiceProviderFactory(), static c => c.RegisterDecorator<IWork>(static (_, _, inner) => new Decorator(inner)));
+                builder.Services.Configure<RpcNetOptions>(SetApartTheClasses);
+                builder.Services.AddSingleton<IRpcAuthenticator, NameAuthenticator>().AddScoped<IWork, OnClass>().AddRpcNet().AddService<IWork, IWork>();
             },
             cancellationToken: Token);
-        Assert.Equal("PermissionDenied PermissionDenied Ok", await CallAsync<IWork>(host.Channel));
+        Assert.Equal(OnlyAdmins, await CallAsync<IWork>(host.Channel));
     }
 
     [Fact(Timeout = 60_000)]
@@ -143,34 +130,6 @@ public sealed class RegistrationMatrixTests
     {
         await using var host = await StartAsync(static rpc => Ways["Castle's class proxy"](rpc, typeof(OnExplicit), ServiceLifetime.Scoped));
         Assert.Equal(OnlyAdmins, await CallAsync<IWork>(host.Connect(name: null)));
-    }
-
-    [Fact(Timeout = 60_000)]
-    public async Task Factory_ThatAFilterTellsTheClass_RunsOnceAndEachClassHasItsRule()
-    {
-        var (current, created) = (typeof(Plain), 0);
-        await using var host = await StartAsync(rpc =>
-        {
-            rpc.Services.AddScoped(static _ => new List<Type>()).AddTransient(p =>
-            {
-                Interlocked.Increment(ref created);
-                return Create(p.GetRequiredService<List<Type>>().Single());
-            });
-            rpc.AddService<IWork, IWork>().AddFilter((call, next) =>
-            {
-                call.Services!.GetRequiredService<List<Type>>().Add(current);
-                return next(call);
-            });
-        });
-        foreach (var type in Guarded.Prepend(typeof(Plain)).Append(typeof(Plain)))
-        {
-            (current, created) = (type, 0);
-            Assert.Equal((type, type == typeof(Plain) ? Everyone : OnlyAdmins, 12), (type, await CallAsync<IWork>(host.Connect(name: null)), created));
-        }
-
-        current = typeof(WithUnknownPolicy);
-        Assert.Equal("PermissionDenied PermissionDenied PermissionDenied", await CallAsync<IWork>(host.Connect(name: null)));
-        Assert.Contains(host.Log.Entries, static e => e.Text.Contains("'Missing' was not found", StringComparison.Ordinal));
     }
 
     [Theory(Timeout = 60_000)]
@@ -196,14 +155,14 @@ public sealed class RegistrationMatrixTests
         await using var host = await RpcTestHost.StartAsync(
             static builder =>
             {
-                builder.Services.AddSingleton<IRpcAuthenticator, NameAuthenticator>().AddRpcNet().AddService<IWork>(new Plain());
+                builder.Services.AddSingleton<IRpcAuthenticator, NameAuthenticator>().AddRpcNet(SetApartTheClasses).AddService<IWork>(new Plain());
                 builder.Services.AddRpcNet("second", static o => o.Address = "0.0.0.0:7001").AddService<IWork, Plain>();
             },
-            new RpcTestHostOptions { ConfigureServices = static s => s.AddScoped<Plain>(static _ => new OnOverride()) },
+            new RpcTestHostOptions { ConfigureServices = static s => s.AddScoped<Plain, OnOverride>() },
             Token);
         await using var second = host.Services.GetRequiredService<IRpcChannelFactory>().Create($"{host.EndPoint!.Address}:7001");
         Assert.Equal(Everyone, await CallAsync<IWork>(host.Channel));
-        Assert.Equal("PermissionDenied PermissionDenied Ok", await CallAsync<IWork>(second));
+        Assert.Equal(OnlyAdmins, await CallAsync<IWork>(second));
     }
 
     [Fact(Timeout = 60_000)]
@@ -234,20 +193,6 @@ public sealed class RegistrationMatrixTests
         Assert.Contains(host.Log.Entries, static e => e.Text.Contains("has no method for t/Alias", StringComparison.Ordinal));
     }
 
-    [Fact(Timeout = 60_000)]
-    public async Task Factory_RunsBeforeTheArgumentsAreRead_AndNotForStrangers()
-    {
-        var created = 0;
-        await using var host = await StartAsync(rpc => rpc.AddService<IGreeter, IGreeter>().Services.AddScoped<IGreeter>(_ =>
-        {
-            Interlocked.Increment(ref created);
-            return DispatchProxy.Create<IGreeter, GuardedProxy>();
-        }), "Production");
-        var withANumber = Describe("Greet", RpcContracts.Get<IGreeter>().ServiceName);
-        Assert.Equal("Unauthenticated PermissionDenied InvalidArgument", await CallAsync(host.Connect(name: null), [withANumber]));
-        Assert.Equal(2, created);
-    }
-
     [Fact]
     public async Task Interface_ThatTheContainerLacks_IsReportedAtStart()
     {
@@ -266,8 +211,16 @@ public sealed class RegistrationMatrixTests
         rpc.AddService<IWork, T>();
     }
 
-    private static Task<SecuredHost> StartAsync(Action<IRpcNetBuilder> configure, string environment = "Development") =>
-        SecuredHost.StartAsync(configure, environment, static s => s.AddSingleton<IRpcAuthenticator, NameAuthenticator>());
+    private static void Decorate<T>(IRpcNetBuilder rpc, Type named, ServiceDescriptor descriptor)
+        where T : class, IWork
+    {
+        rpc.Services.Add(descriptor);
+        new Func<IRpcNetBuilder, IRpcNetBuilder>(RpcNetBuilderExtensions.AddService<IWork, Plain, Plain>).Method
+            .GetGenericMethodDefinition().MakeGenericMethod(typeof(IWork), named, typeof(T)).Invoke(null, [rpc]);
+    }
+
+    private static Task<SecuredHost> StartAsync(Action<IRpcNetBuilder> configure, string environment = "Development") => SecuredHost.StartAsync(
+        configure, environment, static s => s.AddSingleton<IRpcAuthenticator, NameAuthenticator>().Configure<RpcNetOptions>(SetApartTheClasses));
 
     private static Task<string> CallAsync<T>(RpcChannel channel)
         where T : class => CallAsync(channel, RpcContracts.Get<T>().Methods);
@@ -282,9 +235,6 @@ public sealed class RegistrationMatrixTests
             RpcStreamingMethod<RpcEmpty, int, int> m => channel.InvokeStreaming(m, default, One, caller, Token).FirstAsync(Token),
             _ => channel.InvokeStreaming((RpcStreamingMethod<RpcEmpty, RpcEmpty, int>)method, default, null, caller, Token).FirstAsync(Token),
         })))).Distinct()))));
-
-    [Authorize(Roles = "admin")]
-    public class GuardedProxy : Proxy;
 
     private interface IHandWritten
     {

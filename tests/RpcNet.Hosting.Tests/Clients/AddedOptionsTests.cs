@@ -17,7 +17,7 @@ public sealed class AddedOptionsTests : IAsyncLifetime
     private IWork Client => _host.CreateClient<IWork>();
 
     public async ValueTask InitializeAsync() => _host = await RpcTestHost.StartAsync(builder =>
-        builder.Services.AddRpcNet().AddService<IWork>(new Plain()).AddFilter((call, next) =>
+        builder.Services.AddRpcNet(SetApartTheClasses).AddService<IWork>(new Plain()).AddFilter((call, next) =>
         {
             var metadata = string.Join(',', call.RequestMetadata.Select(static entry => $"{entry.Key}={entry.Value}"));
             _seen.Enqueue($"{metadata}|{call.User.FindFirst("plan")?.Value}|{(call.RemainingTime is null ? "" : "deadline")}");

@@ -173,7 +173,7 @@ public sealed class CallerScopeTests
             Token);
 
     private Task<RpcTestHost> StartServerAsync() => RpcTestHost.StartAsync(
-        builder => builder.Services.AddRpcNet().AddService<IWork>(new Plain()).AddFilter((call, next) =>
+        builder => builder.Services.AddRpcNet(SetApartTheClasses).AddService<IWork>(new Plain()).AddFilter((call, next) =>
         {
             lock (_seen)
             {

@@ -133,7 +133,7 @@ public sealed class EmptyPermissionsTests
             builder.Configuration.AddEmpty($"{Methods}:rpcnet.Admin/Drain", spelling);
         });
         var settings = host.Services.GetRequiredService<RpcNetSettings>();
-        var rules = new MethodRules(settings, isDevelopment: true, policies: null!, peers: null!);
+        var rules = new MethodRules(settings, isDevelopment: true, policies: null!, peers: null!, knowsUsers: false);
 
         var rule = await rules.CreateAsync("rpcnet.Admin/Drain", attributes: null);
 

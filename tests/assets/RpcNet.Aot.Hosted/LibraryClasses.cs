@@ -18,14 +18,15 @@ internal static class LibraryClasses
         // With the JIT compiler, all code that runs has its metadata.
         var unkept = JitInfo.GetCompiledMethodCount() > 0 ? "heard" : "PermissionDenied";
         await CheckAsync("registered", unkept, static rpc => rpc.AddService<IDoor, IDoor>().Services.AddScoped<IDoor, RegisteredDoor>());
-        await CheckAsync("decorated", unkept, static rpc => rpc.AddService<IDoor, Frame>().Services.AddScoped<InnerDoor>());
-        await CheckAsync("a decorator", unkept, static rpc => rpc.AddService<IDoor, IDoor>().Services
+        await CheckAsync("decorated", "heard", static rpc => rpc.AddService<IDoor, InnerDoor, Frame>().Services.AddScoped<InnerDoor>());
+        await CheckAsync("a decorator", unkept, static rpc => rpc.AddService<IDoor, NamedDoor, IDoor>().Services
             .AddScoped<NamedDoor>().AddScoped<IDoor, DoorDecorator>());
     }
 
     private static async Task CheckAsync(string what, string knock, Action<IRpcNetBuilder> add)
     {
-        using var host = await StartAsync(add);
+        string[] classes = ["Hidden", "NamedDoor", "RegisteredDoor", "InnerDoor", "DependencyDoor`1"];
+        using var host = await StartAsync(rpc => add(rpc.Services.AddRpcNet(options => options.Authorization.UnreachableClasses = classes)));
         await using var channel = host.Get<IRpcChannelFactory>().Create(host.GetAddress());
         var door = channel.CreateClient<IDoor>();
         var outcomes = (await OutcomeAsync(door.KnockAsync()), await OutcomeAsync(door.OpenAsync()));

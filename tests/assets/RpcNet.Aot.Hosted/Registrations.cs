@@ -30,34 +30,55 @@ internal static class Registrations
         await CheckAsync("type", static rpc => rpc.AddService<IVault, ByType>());
         await CheckAsync("instance", static rpc => rpc.AddService<IVault>(new ByInstance()));
         await CheckAsync("registered", static rpc => rpc.AddService<IVault, IVault>().Services.AddScoped<IVault, Registered>());
-        await CheckAsync("generic", Factory(static () => new Generic<int>()));
-        await CheckAsync("file-local", Factory(static () => new FileLocal()));
-        await CheckAsync("generated base class", Factory(static () => new Derived()));
-        await CheckAsync("decorator", Factory(static () => new Decorator(new Decorated())));
-        await CheckAsync("lazy", Factory(static () => new LazyDecorator(new(static () => new BehindLazy()))));
-        await CheckAsync("map", Factory(static () => new MapDecorator(new() { [1] = new InMap() })));
-        await CheckAsync("marker interface", Factory(static () => new Marked()), read: "PermissionDenied");
+        await CheckAsync("generic", static rpc => rpc.AddService<IVault, Generic<int>>());
+        await CheckAsync("generated base class", static rpc => rpc.AddService<IVault, Derived>());
+        await CheckAsync("decorator", static rpc =>
+            rpc.AddService<IVault, Decorated, IVault>().Services.AddScoped<IVault>(static _ => new Decorator(new Decorated())));
+        await CheckAsync("marker interface", static rpc => rpc.AddService<IVault, Marked>(), read: "PermissionDenied");
+        await CheckAsync("factory", Factory(static () => new FileLocal()), read: "Internal", erase: "Internal");
+        await CheckAsync("generic factory", Factory(static () => new Generic<string>()), read: "Internal", erase: "Internal");
         await CheckAsync("delegates", static rpc => rpc
             .Map("aot.Vault/Read", static (_, _) => new((byte[])[0xA4, .. "read"u8]))
             .Map("aot.Vault/Erase", [Authorize(Roles = "admin")] static (request, _) => new(request)));
 
         using var remote = await StartAsync(static rpc =>
-            rpc.AddService<IVault, ByType>().AddService<ISafe>(new SafeDoor([new Safe<string>()])));
+            SetApartTheClasses(rpc).AddService<IVault, ByType>().AddService<ISafe>(new Safe<string>()));
         await using var channel = remote.Get<IRpcChannelFactory>().Create(remote.GetAddress());
-        await CheckAsync("decorated client", Factory(() => new Gate(channel.CreateClient<IVault>())));
+        await CheckAsync("decorated client", rpc => rpc.AddService<IVault>(new Gate(channel.CreateClient<IVault>())));
         var safe = channel.CreateClient<ISafe>();
-        Check("generic in a list", ("open", "PermissionDenied"), (await OutcomeAsync(safe.OpenAsync()), await OutcomeAsync(safe.BreakAsync())));
+        Check("static method", ("open", "PermissionDenied"), (await OutcomeAsync(safe.OpenAsync()), await OutcomeAsync(safe.BreakAsync())));
+        Check("class behind a decorator", true, (await FindRefusalAsync()).Contains("of Decorated doesn't apply", StringComparison.Ordinal));
     }
 
     private static Action<IRpcNetBuilder> Factory(Func<IVault> create) =>
         rpc => rpc.AddService<IVault, IVault>().Services.AddScoped(_ => create());
 
-    private static async Task CheckAsync(string what, Action<IRpcNetBuilder> add, string read = "read")
+    private static IRpcNetBuilder SetApartTheClasses(IRpcNetBuilder rpc) => rpc.Services.AddRpcNet(static options =>
+        options.Authorization.UnreachableClasses =
+        [
+            nameof(ByType), nameof(ByInstance), nameof(Registered), typeof(Generic<>).Name, nameof(Derived), nameof(Decorated),
+            nameof(Marked), nameof(Gate), typeof(FileLocal).Name, typeof(Safe<>).Name,
+        ]);
+
+    private static async Task<string> FindRefusalAsync()
     {
-        using var host = await StartAsync(add);
+        try
+        {
+            using var host = await StartAsync(static rpc => rpc.AddService<IVault>(new Decorator(new Decorated())));
+            return "started";
+        }
+        catch (RpcNetStartupException e)
+        {
+            return e.Message;
+        }
+    }
+
+    private static async Task CheckAsync(string what, Action<IRpcNetBuilder> add, string read = "read", string erase = "PermissionDenied")
+    {
+        using var host = await StartAsync(rpc => add(SetApartTheClasses(rpc)));
         await using var channel = host.Get<IRpcChannelFactory>().Create(host.GetAddress());
         var vault = channel.CreateClient<IVault>();
-        Check(what, (read, "PermissionDenied"), (await OutcomeAsync(vault.ReadAsync()), await OutcomeAsync(vault.EraseAsync())));
+        Check(what, (read, erase), (await OutcomeAsync(vault.ReadAsync()), await OutcomeAsync(vault.EraseAsync())));
     }
 
     [AttributeUsage(AttributeTargets.Interface)]
@@ -72,13 +93,6 @@ internal static class Registrations
 
         [Authorize(Roles = "admin")]
         public Task<string> BreakAsync(CancellationToken cancellationToken) => Task.FromResult(ISafe.Answer());
-    }
-
-    private sealed class SafeDoor(List<ISafe> inner) : ISafe
-    {
-        public Task<string> OpenAsync(CancellationToken cancellationToken) => inner[0].OpenAsync(cancellationToken);
-
-        public Task<string> BreakAsync(CancellationToken cancellationToken) => inner[0].BreakAsync(cancellationToken);
     }
 
     private sealed class Marked : Vault, IForAdmins;
@@ -102,16 +116,6 @@ internal static class Registrations
     private sealed class Decorator(IVault inner) : Vault
     {
         public override Task<string> EraseAsync(CancellationToken cancellationToken) => inner.EraseAsync(cancellationToken);
-    }
-
-    private sealed class LazyDecorator(Lazy<IVault> inner) : Vault
-    {
-        public override Task<string> EraseAsync(CancellationToken cancellationToken) => inner.Value.EraseAsync(cancellationToken);
-    }
-
-    private sealed class MapDecorator(Dictionary<int, IVault> inner) : Vault
-    {
-        public override Task<string> EraseAsync(CancellationToken cancellationToken) => inner[1].EraseAsync(cancellationToken);
     }
 
     private sealed class ByType : Vault
@@ -139,18 +143,6 @@ internal static class Registrations
     }
 
     private sealed class Decorated : Vault
-    {
-        [Authorize(Roles = "admin")]
-        public override Task<string> EraseAsync(CancellationToken cancellationToken) => base.EraseAsync(cancellationToken);
-    }
-
-    private sealed class BehindLazy : Vault
-    {
-        [Authorize(Roles = "admin")]
-        public override Task<string> EraseAsync(CancellationToken cancellationToken) => base.EraseAsync(cancellationToken);
-    }
-
-    private sealed class InMap : Vault
     {
         [Authorize(Roles = "admin")]
         public override Task<string> EraseAsync(CancellationToken cancellationToken) => base.EraseAsync(cancellationToken);

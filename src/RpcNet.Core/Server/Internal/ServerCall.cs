@@ -88,6 +88,11 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         Method = method!;
         Serializer = serializer!;
         Metadata = extension.Metadata;
+        if (extension is { IsForwarded: true, Metadata: { } forwarded })
+        {
+            (Metadata, OutsideMetadata) = SiteMetadata.Read(forwarded);
+        }
+
         Trace = (extension.TraceParent, extension.TraceState, extension.Baggage);
         _isForwarded = extension.IsForwarded;
         ForwardedUser = extension.User;

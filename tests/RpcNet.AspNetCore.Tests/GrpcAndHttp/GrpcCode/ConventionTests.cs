@@ -225,14 +225,14 @@ public sealed class ConventionTests
     }
 
     [Theory(Timeout = Limit)]
-    [InlineData("plain", true)]
-    [InlineData("attribute", true)]
-    [InlineData("fallback", true)]
+    [InlineData("plain", false)]
+    [InlineData("attribute", false)]
+    [InlineData("fallback", false)]
     [InlineData("scheme", false)]
-    [InlineData("both", false)]
+    [InlineData("both", true)]
     [InlineData("role", false)]
-    [InlineData("none", false)]
-    public async Task Policy_ThatACertificateMeets_IsReportedAtStart(string policy, bool isReported)
+    [InlineData("none", true)]
+    public async Task Certificate_MeetsOnlyAPolicyThatNamesItsScheme(string policy, bool isAdmitted)
     {
         await using var deployment = await new Deployment
         {
@@ -248,9 +248,8 @@ public sealed class ConventionTests
             },
         }.StartAsync();
 
-        Assert.Equal(isReported ? 1 : 0, deployment.Worker.Log.Entries.Count(static e => e.Id.Id == 2109));
         var status = (await deployment.CallAsync(Door.Grpc, new Call(RpcMethodKind.Unary))).Status;
-        Assert.Equal(policy is not ("scheme" or "role"), status == RpcStatusCode.Ok);
+        Assert.Equal(isAdmitted ? RpcStatusCode.Ok : RpcStatusCode.Unauthenticated, status);
     }
 
     private static AuthorizeAttribute By(string schemes) => new() { AuthenticationSchemes = schemes };

@@ -12,7 +12,7 @@ public sealed class DescriptionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _host = await RpcTestHost.StartAsync(static builder => builder.Services.AddSingleton<Script>().AddRpcNet().AddGrpcService<GrpcProbe>());
+        _host = await RpcTestHost.StartAsync(static builder => builder.Services.AddSingleton<Script>().AddRpcNet(Deployment.SetApartTheClasses).AddGrpcService<GrpcProbe>());
         _description = await RpcServerDescription.GetAsync(_host.Channel, "doors.");
     }
 

@@ -60,7 +60,7 @@ internal sealed class Deployment : IAsyncDisposable
             Environment,
             builder =>
             {
-                builder.Services.AddRpcNet().AddCluster();
+                builder.Services.AddRpcNet(SetApartTheClasses).AddCluster();
                 builder.Services.AddRpcClient<IContract>(Target);
                 builder.Services.AddRpcGrpcClient<Probe.ProbeClient>(Target);
                 ConfigureFront?.Invoke(builder);
@@ -68,6 +68,10 @@ internal sealed class Deployment : IAsyncDisposable
             MapFront));
         return this;
     }
+
+    /// <summary>Each test serves one of the contracts' many classes.</summary>
+    public static void SetApartTheClasses(RpcNetOptions options) => options.Authorization.UnreachableClasses =
+        [.. typeof(Deployment).Assembly.GetTypes().Where(static t => t.IsSubclassOf(typeof(Contract)) || t.IsSubclassOf(typeof(GrpcProbe))).Select(static t => t.Name)];
 
     public async Task<Site> AddWorkerAsync(Action<IRpcNetBuilder>? serve = null)
     {
@@ -77,7 +81,7 @@ internal sealed class Deployment : IAsyncDisposable
             builder =>
             {
                 builder.Services.AddSingleton(Script).AddSingleton<IRpcAuthenticator, NameAuthenticator>();
-                var rpc = builder.Services.AddRpcNet();
+                var rpc = builder.Services.AddRpcNet(SetApartTheClasses);
                 (serve ?? Serve)(HasAgents
                     ? rpc.AddAgent($"{_seed.EndPoint}", static agent => agent.Tags["role"] = "worker")
                     : rpc.AddCluster(static cluster => cluster.Tags["role"] = "worker"));

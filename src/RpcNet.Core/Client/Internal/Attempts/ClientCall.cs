@@ -145,7 +145,7 @@ internal class ClientCall : ICallOwner
             Channel.Recorder.OnContractKey(Method);
         }
 
-        _metadata = Options?.Metadata?.TakeSnapshot();
+        _metadata = _start.OutsideMetadata is { } outside ? SiteMetadata.Write(outside, Options!.Metadata) : Options?.Metadata?.TakeSnapshot();
     }
 
     /// <summary>Follows <see cref="Prepare"/>. It doesn't wait for a server, so the caller's scope and request are still there.</summary>

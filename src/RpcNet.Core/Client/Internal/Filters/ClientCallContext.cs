@@ -56,8 +56,7 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
         var inner = (ClientCallContext)MemberwiseClone();
         inner.Outer = this;
         inner._cancellationToken = cancellationToken;
-        inner.RequestMetadata = [];
-        inner.RequestMetadata.AddAll(RequestMetadata);
+        inner.RequestMetadata = RequestMetadata.Copy();
         return inner;
     }
 
@@ -71,6 +70,10 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
         if (Options?.Metadata is { } metadata && metadata != RpcMetadata.Empty)
         {
             RequestMetadata.AddAll(metadata.TakeSnapshot());
+            if (IsForwarded)
+            {
+                RequestMetadata.MarkReceived();
+            }
         }
     }
 
@@ -88,14 +91,18 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
     {
         SetAnswer(connection: null, metadata: null, trailers: null);
 
-        // What filters add may be this process's credentials, which an outside caller must not get.
-        var options = Options;
-        if (RequestMetadataOrNull is { } metadata && !IsForwarded)
+        var start = _start with { Listener = this };
+        if (RequestMetadataOrNull is not { } metadata)
         {
-            options = options is null ? new RpcCallOptions { Metadata = metadata } : options with { Metadata = metadata };
+            return start;
         }
 
-        return _start with { Options = options, Listener = this };
+        if (Options is { IsForwarded: true, Metadata: var outside })
+        {
+            return start with { Options = Options with { Metadata = SiteMetadata.KeepCredentials(outside, metadata) }, OutsideMetadata = outside };
+        }
+
+        return start with { Options = Options is null ? new RpcCallOptions { Metadata = metadata } : Options with { Metadata = metadata } };
     }
 
     protected void SetAnswer(ITransportConnection? connection, RpcMetadata? metadata, RpcMetadata? trailers)

@@ -14,6 +14,9 @@ internal sealed record CallerIdentity(
     public string[] Schemes { get; } = [.. User.Identities.Where(static i => i.IsAuthenticated)
         .Select(static i => i.AuthenticationType).Concat(NamedSchemes ?? []).OfType<string>()];
 
+    /// <summary>Whether the caller is known only by a process's certificate. It stays when a claims transformation replaces the user.</summary>
+    public bool IsProcess { get; } = User.Identities.FirstOrDefault()?.Label == CertificateIdentity.Process;
+
     /// <summary>Whether the web server has run the claims transformation.</summary>
     public bool IsTransformed { get; init; }
 

@@ -10,6 +10,9 @@ internal static class CertificateIdentity
     /// <summary>The authentication type.</summary>
     public const string Type = "Certificate";
 
+    /// <summary>The label of such an identity. It tells a process from a user who has signed in to a web server with a certificate.</summary>
+    public const string Process = "RpcNet.Process";
+
     private const string CommonName = "2.5.4.3";
 
     public static ClaimsIdentity Create(X509Certificate2 certificate)
@@ -17,7 +20,7 @@ internal static class CertificateIdentity
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().ToList();
         var dnsNames = names.SelectMany(static n => n.EnumerateDnsNames()).ToList();
         var uris = CertificateUris.Read(certificate);
-        var identity = new ClaimsIdentity(Type);
+        var identity = new ClaimsIdentity(Type) { Label = Process };
         var name = ReadCommonName(certificate.SubjectName) ?? uris.FirstOrDefault() ?? dnsNames.FirstOrDefault() ?? certificate.Subject;
         identity.AddClaim(new Claim(ClaimTypes.Name, name));
         identity.AddClaim(new Claim(ClaimTypes.X500DistinguishedName, certificate.Subject));

@@ -19,7 +19,6 @@ internal abstract class IncomingCall
     public ServerSpan Span;
 
     private IDisposable? _deadlineWatch;
-    private object? _service;
 
     public ServerMethod Method { get; protected set; } = null!;
 
@@ -28,7 +27,18 @@ internal abstract class IncomingCall
 
     public IRpcSerializer Serializer { get; protected set; } = null!;
 
-    public RpcMetadata? Metadata { get; protected set; }
+    public RpcMetadata? Metadata
+    {
+        get;
+        protected set
+        {
+            field = value;
+            value?.MarkReceived();
+        }
+    }
+
+    /// <summary>The part of <see cref="Metadata"/> that an outside caller has sent; null unless its site's filters have added some.</summary>
+    public RpcMetadata? OutsideMetadata { get; protected set; }
 
     /// <summary>The caller's trace and baggage, unless the current activity has them.</summary>
     public (string? Parent, string? State, string? Baggage) Trace { get; protected set; }
@@ -101,25 +111,20 @@ internal abstract class IncomingCall
     /// <summary>What the host's authentication has found out, for its later checks.</summary>
     public CallerIdentity? Caller { get; set; }
 
-    /// <summary>Whether the <see cref="CallGuard"/> has admitted an object to handle the call.</summary>
-    public bool HasService => _service is not null;
-
     /// <summary>Null unless the call ends with the caller's credentials.</summary>
     public CallExpiration? Expiration { get; private set; }
 
     /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
     public void ExpireAt(DateTimeOffset expires, TimeProvider time) => Expiration = new CallExpiration(this, expires, time);
 
-    /// <summary>Continues the call with the object that the guard has admitted.</summary>
-    public ValueTask RunWith(object service, RpcFilterDelegate next)
-    {
-        _service = service;
-        return next(Context!);
-    }
-
-    /// <summary>Returns the object that the guard has admitted, or creates one if it needs no check.</summary>
+    /// <summary>Creates the object that handles the call, and shows it to the method's guard.</summary>
     public TService GetService<TService>(Func<RpcCallContext, TService> activate)
-        where TService : class => _service is null ? activate(Context!) : (TService)_service;
+        where TService : class
+    {
+        var service = activate(Context!);
+        Method.Guard?.CheckService?.Invoke(service);
+        return service;
+    }
 
     /// <summary>Creates the user of <see cref="PeerCertificate"/>, or one that isn't authenticated.</summary>
     public virtual ClaimsPrincipal CreateUser() => new(new ClaimsIdentity());
@@ -195,7 +200,6 @@ internal abstract class IncomingCall
         User = null;
         Caller = null;
         ForwardedUser = null;
-        _service = null;
         Expiration = null;
         HasSentItem = false;
         NullMember = null;
@@ -205,6 +209,7 @@ internal abstract class IncomingCall
         Method = null!;
         Serializer = null!;
         Metadata = null;
+        OutsideMetadata = null;
         Trace = default;
         Deadline = default;
     }

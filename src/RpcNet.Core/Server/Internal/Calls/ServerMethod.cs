@@ -54,10 +54,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     public void Compose(FilterPipelines pipelines, CallGuard? guard)
     {
         Guard = guard;
-        var filters = guard is null || Activate is null ? AddFilters(EnterHandlerAsync) : guard.Compose(EnterHandlerAsync, AddFilters);
+        var filters = pipelines.Compose(Validator?.Guard(EnterHandlerAsync) ?? EnterHandlerAsync);
         Pipeline = Compose(AroundFilters?.Invoke(filters) ?? filters);
-
-        RpcFilterDelegate AddFilters(RpcFilterDelegate handler) => pipelines.Compose(Validator?.Guard(handler) ?? handler);
     }
 
     /// <summary>Describes the method with its messages.</summary>

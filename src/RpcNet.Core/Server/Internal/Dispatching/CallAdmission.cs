@@ -39,7 +39,7 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
     public ValueTask<RpcFaultException?> ReceiveAsync(IncomingCall call)
     {
         call.Admission.TokenCaller = FindPasses(call)?.Find(call);
-        var authorizing = call.Method.Guard?.AdmitCallerAsync(call.Context!) ?? ValueTask.CompletedTask;
+        var authorizing = call.Method.Guard?.CheckCaller(call.Context!) ?? ValueTask.CompletedTask;
         return ReceiveAfterAsync(authorizing, call);
     }
 
