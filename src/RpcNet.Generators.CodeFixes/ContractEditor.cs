@@ -12,6 +12,7 @@ internal sealed class ContractEditor(Solution solution, CancellationToken token)
 {
     private readonly Dictionary<SyntaxNode, Func<SyntaxNode, SyntaxNode>> _changes = [];
     private readonly List<(SyntaxNode After, SyntaxNode Member)> _additions = [];
+    private readonly HashSet<(SyntaxNode Class, string Interface)> _reimplemented = [];
 
     /// <summary>Records a change. The function gets the node with its descendants already changed.</summary>
     public void Change<T>(SyntaxNode node, Func<T, SyntaxNode> change)
@@ -71,7 +72,12 @@ internal sealed class ContractEditor(Solution solution, CancellationToken token)
         if (plan.IsReplaced)
         {
             var implementations = await SymbolFinder.FindImplementationsAsync(member, solution, null, token).ConfigureAwait(false);
-            implementations.ToList().ForEach(implementation => Forward(implementation, plan));
+            foreach (var implementation in implementations)
+            {
+                Forward(implementation, plan);
+                var overrides = await SymbolFinder.FindOverridesAsync(implementation, solution, null, token).ConfigureAwait(false);
+                overrides.OfType<IMethodSymbol>().ToList().ForEach(method => ForwardOverride(method, plan));
+            }
         }
         else
         {
@@ -114,6 +120,29 @@ internal sealed class ContractEditor(Solution solution, CancellationToken token)
             {
                 Change<SyntaxNode>(old, n => n.RemoveNodes(n.ChildNodes().OfType<ExplicitInterfaceSpecifierSyntax>(), default)!);
             }
+        }
+    }
+
+    /// <summary>A server would miss the attributes of an override, so its class implements the new method again.</summary>
+    private void ForwardOverride(IMethodSymbol method, MethodPlan plan)
+    {
+        if (Declaration(method) is not MethodDeclarationSyntax { AttributeLists.Count: > 0, Parent: TypeDeclarationSyntax type } old
+            || Declarations.Forward(method, plan) is not { ExplicitInterfaceSpecifier.Name: var contract } forwarding)
+        {
+            return;
+        }
+
+        for (var link = method; link is not null; link = link.OverriddenMethod)
+        {
+            forwarding = forwarding.AddAttributeLists([.. (Declaration(link) as MethodDeclarationSyntax)?.AttributeLists ?? default]);
+        }
+
+        AddAfter(old, forwarding);
+        var isListed = method.ContainingType.Interfaces.Any(i => i.OriginalDefinition.ToString() == plan.Method.ContainingType.OriginalDefinition.ToString());
+        if (!isListed && _reimplemented.Add((type, contract.ToString())))
+        {
+            var earlier = _changes.TryGetValue(type, out var change) ? change : static node => node;
+            Change<SyntaxNode>(type, node => ((TypeDeclarationSyntax)earlier(node)).AddBaseListTypes(SyntaxFactory.SimpleBaseType(contract)));
         }
     }
 

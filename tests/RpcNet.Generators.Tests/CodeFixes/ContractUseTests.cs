@@ -32,6 +32,39 @@ public sealed class ContractUseTests
     }
 
     [Fact]
+    public async Task Override_WithAttributes_KeepsThemAndItsBaseMethods()
+    {
+        const string Services = """
+            class RuleAttribute(string role) : Attribute { public string Role => role; }
+            class AuditAttribute : Attribute;
+
+            class Plain : IA
+            {
+                [Audit]
+                public virtual int Get(int a) => a;
+                public virtual int Put(int a) => a;
+            }
+
+            class Derived : Plain
+            {
+                [Rule("reader")]
+                public override int Get(int a) => 1;
+
+                [Rule("writer")]
+                public override int Put(int a) => 2;
+            }
+            """;
+        var workspace = new FixWorkspace([Contract("int Get(int a); int Put(int a);")], [Usings + Services]);
+
+        var derived = (await workspace.FixAsync())[1].Split("class Derived")[1];
+
+        Assert.StartsWith(" : Plain, IA\n{", derived);
+        Assert.Matches(@"\[Rule\(""reader""\)\]\s+\[Audit\]\s+async Task<int> IA.GetAsync", derived);
+        Assert.Matches(@"\[Rule\(""writer""\)\]\s+async Task<int> IA.PutAsync", derived);
+        await workspace.AssertReportsAsync();
+    }
+
+    [Fact]
     public async Task Implementations_OfEveryForm_BuildAndKeepAttributes()
     {
         const string Services = """
