@@ -81,7 +81,7 @@ public sealed class RpcServerOptions
     /// <summary>
     /// Decides who may call a method, including those of RpcNet's own services. Called once for each method when the server is created. The
     /// delegate that it returns runs for each call, before the arguments are read, and throws an <see cref="RpcFaultException"/> to refuse it.
-    /// With null, everyone can call the method.
+    /// With null, everyone can call the method. A server without a host can't apply [Authorize], so such a method needs a delegate.
     /// </summary>
     public Func<RpcMethod, Func<RpcCallContext, ValueTask>?>? Authorize { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using RpcNet.ArgumentValidation;
 using RpcNet.Framing;
 using RpcNet.Messages;
@@ -23,13 +24,26 @@ public sealed class RpcServiceMap
     {
         ArgumentNullException.ThrowIfNull(activate);
         var hasLimit = new ConcurrentDictionary<Type, bool>();
-        return AddService(Limits is null ? activate : call => Check(activate(call)), typeof(TService));
+        var hasRule = new ConcurrentDictionary<(Type Class, RpcMethod Method), bool>();
+        return AddService(Limits is null ? activate : call => Check(activate(call), (ServerCallContext)call), typeof(TService));
 
         // A call gets its slot before the filters, and a factory may need what they provide.
-        TService Check(TService service) => service?.GetType() is { } type && hasLimit.GetOrAdd(type, HasOwnLimit<TService>)
-            ? throw new InvalidOperationException(
-                $"[RpcConcurrencyLimit] of {type.Name} can't apply behind a factory. Move it to the contract, or add an instance.")
-            : service!;
+        TService Check(TService service, ServerCallContext call)
+        {
+            var type = service?.GetType() ?? typeof(TService);
+            if (hasLimit.GetOrAdd(type, HasOwnLimit<TService>))
+            {
+                throw new InvalidOperationException(
+                    $"[RpcConcurrencyLimit] of {type.Name} can't apply behind a factory. Move it to the contract, or add an instance.");
+            }
+
+            if (call.Call.Method.Guard is null && hasRule.GetOrAdd((type, call.Method), HasRule<TService>))
+            {
+                throw AuthorizeAttributes.CreateHostlessException(call.Method);
+            }
+
+            return service!;
+        }
     }
 
     /// <summary>Adds a service with a single implementation for all calls.</summary>
@@ -149,7 +163,7 @@ public sealed class RpcServiceMap
     {
         method.Handler = handler;
         method.Activate = activate;
-        Limits?.Apply(method, handler is null ? [] : [handler.Method]);
+        ReadAttributes(method, () => handler is null ? [] : [handler.Method]);
         if (!_methods.TryAdd(method.Descriptor.FullName, method))
         {
             throw new InvalidOperationException($"The method '{method.Descriptor.FullName}' was already added.");
@@ -161,6 +175,20 @@ public sealed class RpcServiceMap
             .SelectMany(m => ContractMethods.FindMembers(typeof(TService), m, type))
             .Any(static m => !(m as Type ?? m.DeclaringType!).IsInterface && MethodLimits.HasLimit(m));
 
+    private static bool HasRule<TService>((Type Class, RpcMethod Method) served) =>
+        AuthorizeAttributes.AreOn(ContractMethods.FindMembers(typeof(TService), served.Method, served.Class));
+
+    /// <summary>A host reads the attributes itself.</summary>
+    private void ReadAttributes(ServerMethod method, Func<MemberInfo[]> findMembers)
+    {
+        if (Limits is not null)
+        {
+            var members = findMembers();
+            Limits.Apply(method, members);
+            method.NeedsGuard = AuthorizeAttributes.AreOn(members);
+        }
+    }
+
     private RpcServiceMap AddService<TService>(Func<RpcCallContext, TService> activate, Type implementation)
         where TService : class
     {
@@ -169,7 +197,7 @@ public sealed class RpcServiceMap
         _contracts.Add(contract);
         foreach (var method in Methods.Where(m => !m.IsBuiltIn && ReferenceEquals(m.Activate, activate)))
         {
-            Limits?.Apply(method, ContractMethods.FindMembers(typeof(TService), method.Descriptor, implementation));
+            ReadAttributes(method, () => ContractMethods.FindMembers(typeof(TService), method.Descriptor, implementation));
         }
 
         return this;

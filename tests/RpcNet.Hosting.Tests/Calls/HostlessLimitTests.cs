@@ -58,6 +58,13 @@ public sealed class HostlessLimitTests
     }
 
     [Fact]
+    public async Task Rule_OfAClassBehindAFactory_IsNotIgnoredSilently()
+    {
+        var faults = await CallAsync(new RpcServiceMap().AddService<ILimited>(static _ => new Guarded()), "Plain");
+        Assert.Contains(faults, static f => f.Message.Contains("[Authorize] of tests.calls.Limited/Plain needs a host", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Limit_OutOfRange_IsRefused() => Assert.Throws<InvalidOperationException>(
         static () => new RpcServiceMap().MapUnary<int, int>("a/B", [RpcConcurrencyLimit(0)] static (_, _, _) => default));
 
@@ -85,6 +92,14 @@ public sealed class HostlessLimitTests
         await Eventually.True(() => calls.Count(static c => c.IsCompleted) + started >= Calls);
         _release.SetResult(0);
         return [.. (await Task.WhenAll(calls)).OfType<RpcFaultException>()];
+    }
+
+    [Microsoft.AspNetCore.Authorization.Authorize]
+    private sealed class Guarded : ILimited
+    {
+        public Task<int> PlainAsync(int id) => Task.FromResult(id);
+
+        public Task<int> DeclaredAsync(int id) => Task.FromResult(id);
     }
 
     private sealed class Plain(Task<int> result) : ILimited

@@ -32,6 +32,9 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Refuses callers that may not call the method; null without such a rule.</summary>
     public CallGuard? Guard { get; private set; }
 
+    /// <summary>Whether the method has [Authorize], but no host to apply it.</summary>
+    public bool NeedsGuard { get; set; }
+
     /// <summary>The application's delegate, whose parameter may have validation attributes; null for a method of a contract.</summary>
     public Delegate? Handler { get; set; }
 
@@ -53,6 +56,11 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <remarks>Validation comes after the filters, which may refuse the caller or replace the request.</remarks>
     public void Compose(FilterPipelines pipelines, CallGuard? guard)
     {
+        if (guard is null && NeedsGuard)
+        {
+            throw AuthorizeAttributes.CreateHostlessException(Descriptor);
+        }
+
         Guard = guard;
         var filters = pipelines.Compose(Validator?.Guard(EnterHandlerAsync) ?? EnterHandlerAsync);
         Pipeline = Compose(AroundFilters?.Invoke(filters) ?? filters);
