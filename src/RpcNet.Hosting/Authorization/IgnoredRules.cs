@@ -112,7 +112,12 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only tests get here.")]
     private bool IsFakeOf(Type other)
     {
-        var fake = served.FindRegisteredClass() ?? served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType ?? other;
+        var fake = served.FindRegisteredClass() ?? served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType;
+        if (fake is null)
+        {
+            return false;
+        }
+
         if (fake.Assembly.IsDynamic)
         {
             return fake.GetInterfaces().Any(static i => i.Namespace?.Split('.')[0] is "Moq" or "NSubstitute");
