@@ -60,12 +60,16 @@ public sealed class CertsRoleTests : IDisposable
     [Theory]
     [InlineData("agent")]
     [InlineData("operator")]
-    public async Task Host_InTheSameFolder_MakesNoMember(string role)
+    [InlineData("client")]
+    public async Task Renewal_WithAHostOrAnotherName_MakesNoMember(string role)
     {
         await RunAsync("init");
         await IssueAsync($"acme --{role}", "first");
 
         Assert.Equal(Refused, await IssueAsync("acme --host acme.example --force", "first"));
+        Assert.Equal(Refused, await IssueAsync("amce --force", "first"));
+        Assert.Equal("member", await IssueAsync("worker", "worker"));
+        Assert.Equal(Refused, await IssueAsync("worker --force", "first"));
     }
 
     [Theory]

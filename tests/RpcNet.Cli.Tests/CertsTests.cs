@@ -41,8 +41,8 @@ public sealed class CertsTests : IDisposable
     [InlineData("--operator", "web", "operator 'web'")]
     [InlineData("--agent", "WEB", "agent 'WEB'")]
     [InlineData("--operator", "web --client", "client 'web'")]
-    [InlineData("--client", "web --host=web.example", "node 'web'")]
-    [InlineData("--operator", "other", "node 'other'")]
+    [InlineData("--client", "web --member --host=web.example", "node 'web'")]
+    [InlineData("--operator", "other --member", "node 'other'")]
     public async Task Renewal_KeepsTheRole_UnlessItNamesAnother(string first, string renewal, string expected)
     {
         await SucceedAsync("init");

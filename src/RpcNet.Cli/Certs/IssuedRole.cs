@@ -7,14 +7,15 @@ namespace RpcNet.Cli.Certs;
 
 /// <summary>What an identity is issued for.</summary>
 /// <param name="Kind">"node", "client", "operator" or "agent".</param>
+/// <param name="Owner">The name in the certificate.</param>
 /// <param name="Hosts">The names and addresses at which clients call a node.</param>
-internal sealed record IssuedRole(string Kind, string[] Hosts)
+internal sealed record IssuedRole(string Kind, string Owner, string[] Hosts)
 {
     public const string Member = "node";
 
-    /// <summary>Returns the role in a certificate's file; null if there's no such file, or the certificate has another name.</summary>
+    /// <summary>Returns the role in a certificate's file; null if there's no such file, or the certificate states no role.</summary>
     /// <exception cref="IOException">The certificate can't be read, so its role is unknown.</exception>
-    public static IssuedRole? Find(string path, string name)
+    public static IssuedRole? Find(string path)
     {
         if (!File.Exists(path))
         {
@@ -23,13 +24,15 @@ internal sealed record IssuedRole(string Kind, string[] Hosts)
 
         using var certificate = Load(path);
         var parts = CertificateUris.Read(certificate).FirstOrDefault()?.Split('/');
-        if (parts is not ["spiffe:", "", _, var kind, var owner] || !owner.Equals(name, StringComparison.OrdinalIgnoreCase))
+        if (parts is not ["spiffe:", "", _, var kind, var owner])
         {
             return null;
         }
 
-        return kind is "client" or "operator" or "agent" ? new(kind, []) : new(Member, ReadHosts(certificate));
+        return kind is "client" or "operator" or "agent" ? new(kind, owner, []) : new(Member, owner, ReadHosts(certificate));
     }
+
+    public bool IsOf(string name) => Owner.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     public static string[] ReadHosts(X509Certificate2 certificate) =>
     [

@@ -15,25 +15,33 @@ internal sealed record RoleChoice(string Name, string Folder, string? Kind, stri
     {
         if (Kind is not (null or IssuedRole.Member))
         {
-            return new IssuedRole(Kind, []);
+            return new IssuedRole(Kind, Name, []);
         }
 
         var present = FindPresent();
-        var kind = Kind ?? FindKind(authority, present);
-        return new IssuedRole(kind, Hosts.Length > 0 ? Hosts : present?.Hosts ?? []);
+        var own = present?.IsOf(Name) == true ? present : null;
+        var kind = Kind ?? FindKind(authority, own);
+
+        // A mistyped name or folder would give that folder's process another role.
+        if (Kind is null && present is not null && present.Kind != kind)
+        {
+            throw Refuse($"{Folder} has the identity of the {Describe([present.Kind])} '{present.Owner}'.");
+        }
+
+        return new IssuedRole(kind, Name, Hosts.Length > 0 ? Hosts : own?.Hosts ?? []);
     }
 
     private static string Describe(IEnumerable<string> kinds) =>
         string.Join(" and ", kinds.Select(static kind => kind == IssuedRole.Member ? "member" : kind).Order(StringComparer.Ordinal));
 
-    /// <summary>Returns the role of the certificate that is replaced, if it has the same name.</summary>
+    /// <summary>Returns the role of the certificate that is replaced.</summary>
     private IssuedRole? FindPresent()
     {
         try
         {
-            return IsRenewal ? IssuedRole.Find(Path.Combine(Folder, "tls.crt"), Name) : null;
+            return IsRenewal ? IssuedRole.Find(Path.Combine(Folder, "tls.crt")) : null;
         }
-        catch (IOException) when (Kind is not null || Hosts.Length > 0)
+        catch (IOException) when (Kind is not null)
         {
             // The command takes nothing from the damaged file.
             return null;
@@ -43,7 +51,7 @@ internal sealed record RoleChoice(string Name, string Folder, string? Kind, stri
     private string FindKind(ClusterAuthority authority, IssuedRole? present)
     {
         var recorded = authority.Records.FindCurrent(Name)
-            .Select(file => IssuedRole.Find(file, Name)?.Kind).OfType<string>().Distinct().ToList();
+            .Select(static file => IssuedRole.Find(file)?.Kind).OfType<string>().Distinct().ToList();
 
         // The folder tells which of a name's roles is renewed. It can't add a role: it may have come back from a stranger's machine.
         if (present is not null && recorded.Count > 0 && !recorded.Contains(present.Kind))
@@ -60,9 +68,6 @@ internal sealed record RoleChoice(string Name, string Folder, string? Kind, stri
                 return IssuedRole.Member;
             case [var kind] when IsRenewal && Hosts.Length == 0:
                 return kind;
-            case ["client"] when present is not null:
-                // --host with --force turns a client's folder into a member's.
-                return IssuedRole.Member;
             default:
                 throw Refuse($"'{Name}' has been issued as {Describe(kinds)}.");
         }
