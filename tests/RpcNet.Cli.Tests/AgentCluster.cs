@@ -17,7 +17,7 @@ public sealed class AgentCluster : IAsyncLifetime
         await _tool.CertsAsync("init", "--cluster", "orders");
         await IssueAsync("alice", "--operator");
         await IssueAsync("web", "--client");
-        _hub = await ServerHost.StartAsync(static s => s.AddRpcNet().AcceptAgents(), await IssueAsync("hub"));
+        _hub = await ServerHost.StartAsync(static s => s.AddRpcNet().AcceptAgents(static o => o.AllowedTags["*"] = "gpu"), await IssueAsync("hub"));
         Front = await ServerHost.StartAsync(s => s.AddRpcNet().AddCluster(o => o.Seeds.Add(_hub.Address)), await IssueAsync("front"));
         await Eventually.True(() => Front.Services.GetRequiredService<IClusterMembership>().Members.Length == 2, "front has joined");
         _agent = await StartAgentAsync("office-1");

@@ -11,8 +11,7 @@ internal sealed class AcceptedAgentsSetting(AgentPermissions initial)
 
     public void Replace(IDictionary<string, string> allowedTags, int maxAgents)
     {
-        // Removing the last permission must not grant all of them.
-        _current = new AgentPermissions(allowedTags, maxAgents, staysRestricted: _current.IsRestricted);
+        _current = new AgentPermissions(allowedTags, maxAgents, _current.IsDevelopment);
         Changed?.Invoke();
     }
 }

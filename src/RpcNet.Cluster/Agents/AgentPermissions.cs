@@ -3,7 +3,10 @@ using RpcNet.Input;
 namespace RpcNet.Cluster.Agents;
 
 /// <summary>Decides which tags an agent may claim.</summary>
-internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, int maxAgents, bool staysRestricted = false)
+/// <param name="allowedTags">The lists of tags by the names of agents.</param>
+/// <param name="maxAgents">How many agents a member holds.</param>
+/// <param name="isDevelopment">Whether an empty list allows all tags except "capacity". Otherwise it allows none.</param>
+internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, int maxAgents, bool isDevelopment = false)
 {
     /// <summary>The key that matches all agents.</summary>
     public const string Everyone = "*";
@@ -12,8 +15,7 @@ internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, 
 
     public int MaxAgents => maxAgents;
 
-    /// <summary>Whether an agent may claim only the tags that are listed for it.</summary>
-    public bool IsRestricted => staysRestricted || allowedTags.Count > 0;
+    public bool IsDevelopment => isDevelopment;
 
     public IReadOnlyList<string> Keys { get; } = [.. allowedTags.Keys];
 
@@ -37,12 +39,14 @@ internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, 
     {
         // An application may change the dictionary itself.
         var allowed = allowedTags.Where(r => Matches(r.Key, name)).SelectMany(static r => Split(r.Value)).ToList();
+        var isRestricted = !isDevelopment || allowedTags.Count > 0;
         foreach (var (tag, values) in tags)
         {
-            var isAllowed = IsRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");
+            var isAllowed = isRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");
             if (!isAllowed)
             {
-                return $"'{name}' may not claim the tag {tag}={values} (RpcNet:AcceptedAgents:AllowedTags on the member)";
+                return $"'{name}' may not claim the tag {tag}={values}. If it should, add the tag to RpcNet:AcceptedAgents:AllowedTags:{name} "
+                    + "on the members that accept agents";
             }
         }
 

@@ -83,7 +83,8 @@ public static class RpcNetAgentExtensions
     private static AcceptedAgentsSetting CreateSetting(IServiceProvider p)
     {
         var options = p.GetRequiredService<RpcNetSettings>().Options.AcceptedAgents;
-        return new AcceptedAgentsSetting(new AgentPermissions(options.AllowedTags, options.MaxAgents));
+        var isDevelopment = p.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+        return new AcceptedAgentsSetting(new AgentPermissions(options.AllowedTags, options.MaxAgents, isDevelopment));
     }
 
     private static RosterKeeper CreateRoster(IServiceProvider p) => new(

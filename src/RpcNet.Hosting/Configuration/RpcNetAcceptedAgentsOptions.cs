@@ -15,6 +15,6 @@ public sealed class RpcNetAcceptedAgentsOptions
     /// The value is a list such as "gpu, zone=office", where a tag without a value allows any value. All keys that match apply.
     /// An agent with another tag is refused. A change of the configuration applies to connected agents too.
     /// </summary>
-    /// <value>Default empty: agents may claim all tags except <c>capacity</c>.</value>
+    /// <value>Default empty: no tags. In the Development environment, all tags except <c>capacity</c>.</value>
     public IDictionary<string, string> AllowedTags { get; set; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 }

@@ -1,12 +1,10 @@
-using Microsoft.Extensions.Configuration;
-
 namespace RpcNet.Hosting.Reload;
 
 /// <summary>
 /// Reloads configuration files that change behind a symbolic link, which .NET's watcher doesn't follow. Kubernetes
 /// updates a mounted ConfigMap or Secret by replacing the link "..data".
 /// </summary>
-/// <remarks>It leaves a source alone that has never had a section of RpcNet, because the application may not expect a reload.</remarks>
+/// <remarks>It reloads every source that asks for reloads, because keys and permissions are in other sections than RpcNet's too.</remarks>
 internal sealed class LinkWatcher
 {
     /// <summary>The same as for certificates, which often come from a similar mount.</summary>
@@ -17,25 +15,20 @@ internal sealed class LinkWatcher
 
     private readonly List<ReloadingSource> _sources;
     private readonly Dictionary<ReloadingSource, string> _loaded = [];
-    private readonly HashSet<ReloadingSource> _withSettings = [];
-    private readonly List<string?> _sections;
     private readonly TimeProvider _time;
     private readonly Action<ReloadingSource> _onFailed;
 
     /// <param name="sources">The sources to watch.</param>
-    /// <param name="sections">RpcNet's sections of the configuration.</param>
     /// <param name="loadedAt">About when they read their files. A source with a newer file is reloaded once.</param>
     /// <param name="time">The host's clock.</param>
     /// <param name="onFailed">Called once for each change that can't be loaded.</param>
     public LinkWatcher(
         IEnumerable<ReloadingSource> sources,
-        IEnumerable<IConfiguration> sections,
         DateTimeOffset loadedAt,
         TimeProvider time,
         Action<ReloadingSource> onFailed)
     {
         _sources = [.. sources.DistinctBy(static source => source.Provider)];
-        _sections = [.. sections.Select(static section => (section as IConfigurationSection)?.Path)];
         _time = time;
         _onFailed = onFailed;
         foreach (var source in _sources)
@@ -91,11 +84,7 @@ internal sealed class LinkWatcher
         _loaded[source] = hashes;
         try
         {
-            if (_withSettings.Contains(source) || _sections.Exists(source.MayHave))
-            {
-                _withSettings.Add(source);
-                source.Provider.Load();
-            }
+            source.Provider.Load();
         }
         catch (Exception)
         {

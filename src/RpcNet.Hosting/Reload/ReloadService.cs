@@ -42,10 +42,8 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             onLoaded: _changed.Raise);
         var ofServers = registration.Servers.Values.Select(static s => s.Section).ToList();
         IConfiguration?[] configurations = [targets.HostConfiguration, registration.Section, .. ofServers];
-        var sections = ofServers.Append(section).OfType<IConfiguration>().ToList();
-        _links = new LinkWatcher(
-            configurations.SelectMany(ReloadingSource.FindAll), sections, registration.CreatedAt, targets.Time, OnLoadFailed);
-        foreach (var source in sections)
+        _links = new LinkWatcher(configurations.SelectMany(ReloadingSource.FindAll), registration.CreatedAt, targets.Time, OnLoadFailed);
+        foreach (var source in ofServers.Append(section).OfType<IConfiguration>())
         {
             _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
         }
@@ -217,10 +215,6 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
 
         agents.Replace(settings.Options.AcceptedAgents.AllowedTags, settings.Options.AcceptedAgents.MaxAgents);
         HostingLog.AgentsReloaded(_logger, string.Join(", ", keys.Order(StringComparer.Ordinal)));
-        if (agents.Current is { IsRestricted: true, Keys.Count: 0 })
-        {
-            HostingLog.AllowedTagsEmptied(_logger, $"{settings.Section}:AcceptedAgents:AllowedTags");
-        }
     }
 
     private void UpdateLimits(RpcNetSettings settings, IEnumerable<string> keys)

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.FileProviders;
 
 namespace RpcNet.Hosting.Reload;
@@ -47,38 +46,6 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
         }
 
         return found;
-    }
-
-    /// <summary>Whether the source has a section now, or may have it after a reload.</summary>
-    /// <param name="section">The section's path; null for the whole configuration.</param>
-    public bool MayHave(string? section)
-    {
-        if (section is null || Provider.GetChildKeys([], section).Any())
-        {
-            return true;
-        }
-
-        var paths = ListFiles().Select(static file => file.PhysicalPath).OfType<string>();
-        return paths.Where(File.Exists).Any(path => FileMayHave(path, section));
-    }
-
-    private bool FileMayHave(string path, string section)
-    {
-        // In a key-per-file folder, the key is the file's name.
-        var text = Provider is FileConfigurationProvider ? File.ReadAllText(path) : Path.GetFileName(path);
-        if (!text.Contains(ConfigurationPath.GetSectionKey(section), StringComparison.OrdinalIgnoreCase))
-        {
-            return false;
-        }
-
-        if (Provider.GetType() != typeof(JsonConfigurationProvider))
-        {
-            // Only their providers can parse other formats.
-            return true;
-        }
-
-        using var json = File.OpenRead(path);
-        return new ConfigurationBuilder().AddJsonStream(json).Build().GetSection(section).Exists();
     }
 
     private static IFileProvider? FindReloadingFolder(IConfigurationSource source)

@@ -73,7 +73,7 @@ public sealed class BadEditTests : IDisposable
         await File.WriteAllTextAsync(FilePath, """{ "RpcNet": { "AcceptedAgents": { "AllowedTags": { "acme-2": "gpu" } } } }""");
         await Eventually.True(() => agents.Current.Keys.Contains("acme-2"));
         Assert.Equal(7, load.Slots);
-        Assert.False(_log.Has(2052) || _log.Has(2026));
+        Assert.False(_log.Has(2026));
     }
 
     [RpcConcurrencyLimit(7)]

@@ -48,12 +48,18 @@ public sealed class ConfigMapTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task KeyPerFile_SwappedRepeatedly_Applies()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task KeyPerFile_SwappedRepeatedly_Applies(bool isChained)
     {
         var keys = new ConfigMapMount(_folder.File("keys"), "RpcNet__Server__MaxConcurrentCalls");
         keys.Swap("1");
-        await using var host = await StartAsync(b => b.Configuration.AddKeyPerFile(keys.Folder, optional: false, reloadOnChange: true));
+        await using var host = await StartAsync(builder =>
+        {
+            (isChained ? _separate : builder.Configuration).AddKeyPerFile(keys.Folder, optional: false, reloadOnChange: true);
+            builder.Configuration.AddConfiguration(_separate);
+        });
 
         foreach (var limit in (int[])[2, 3, 1])
         {
@@ -114,26 +120,15 @@ public sealed class ConfigMapTests : IDisposable
         Assert.False(reload.HasChanged);
     }
 
-    [Theory]
-    [InlineData("""{ "Color": "tan", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""")]
-    [InlineData("{ broken")]
-    public async Task File_OfTheApplicationAlone_IsNotReloadedOrReported(string text)
+    [Fact]
+    public async Task File_WithoutASettingOfRpcNet_IsReloaded()
     {
-        var file = new ConfigMapMount(_folder.File("file"), "file.json");
-        file.Swap("""{ "Color": "red", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""");
-        _mount.Swap(Limit(1));
-        Add(_separate, file.FilePath);
-        await using var host = await StartAsync(b => Add(b.Configuration.AddConfiguration(_separate), _mount.FilePath));
+        _mount.Swap("""{ "Color": "red" }""");
+        await using var host = await StartAsync(builder => Add(builder.Configuration, _mount.FilePath));
 
-        file.Swap(text);
-        foreach (var limit in (int[])[2, 3])
-        {
-            _mount.Swap(Limit(limit));
-            await PassTimeAsync(() => LimitOf(host) == limit);
-        }
+        _mount.Swap("""{ "Color": "tan" }""");
 
-        Assert.Equal("red", _separate["Color"]);
-        Assert.False(_log.Has(Refused));
+        await PassTimeAsync(() => host.Services.GetRequiredService<IConfiguration>()["Color"] == "tan");
     }
 
     [Theory]

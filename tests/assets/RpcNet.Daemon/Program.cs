@@ -14,7 +14,7 @@ var rpc = builder.Services.AddRpcNet();
 switch (builder.Configuration["Role"])
 {
     case "hub":
-        rpc.AcceptAgents();
+        rpc.AcceptAgents(static accepted => accepted.AllowedTags["*"] = "role=worker");
         break;
     case "agent":
         rpc.AddService<ITasks, Tasks>().AddAgent(builder.Configuration["Hubs"]!, static agent => agent.Tags["role"] = "worker");

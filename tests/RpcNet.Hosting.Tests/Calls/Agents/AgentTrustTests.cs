@@ -109,7 +109,8 @@ public sealed class AgentTrustTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("", "gpu=true zone=a,b", "capacity=9 CAPACITY=9 name=b NAME=b name:b=x a=\n")]
+    [InlineData("", "", "gpu=true customer=acme zone= capacity=9")]
+    [InlineData("*=gpu, zone, a", "gpu=true zone=a,b", "capacity=9 CAPACITY=9 name=b NAME=b name:b=x a=\n")]
     [InlineData("office-*=gpu, zone=a", "gpu=1 GPU= zone=a", "zone=b zone=a,b zone= role=worker")]
     [InlineData("office-1=capacity=2, gpu=true", "capacity=2 gpu=True", "capacity=20")]
     [InlineData("office-10=gpu", "", "gpu=true")]

@@ -62,6 +62,9 @@ internal sealed class Deployment : IAsyncDisposable
         return deployment;
     }
 
+    /// <summary>False for tests that write the hubs' lists themselves.</summary>
+    public bool AllowsAgentsTags { get; init; } = true;
+
     public List<Replica> Of(string role) => [.. _replicas.Where(r => r.Role == role && r.IsListed)];
 
     public Replica Add(string role)
@@ -79,6 +82,11 @@ internal sealed class Deployment : IAsyncDisposable
             {
                 builder.Configuration[$"Services:{service}:rpc:0"] = "missing.example:61000";
                 builder.Configuration[$"Services:{service}:rpc:1"] = $"{service}.example:61000";
+            }
+
+            if (role == Hub && AllowsAgentsTags)
+            {
+                builder.Configuration["RpcNet:AcceptedAgents:AllowedTags:*"] = "tier, version";
             }
 
             replica.Before?.Invoke(builder);

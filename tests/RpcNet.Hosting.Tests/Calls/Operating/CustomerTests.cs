@@ -11,12 +11,12 @@ namespace RpcNet.Hosting.Tests.Calls.Operating;
 [Tier(Tier.CI)]
 public sealed class CustomerTests : TargetTests, IAsyncDisposable
 {
-    private readonly Deployment _d = new() { AgentRoles = [Deployment.Role, "metered"] };
+    private readonly Deployment _d = new() { AgentRoles = [Deployment.Role, "metered"], AllowsAgentsTags = false };
     private readonly SharedSection _allowed = new("AcceptedAgents:AllowedTags");
 
     public static IEnumerable<ITheoryDataRow> Losses =>
         TestRun.Rows(new MatrixTheoryData<string, string>(
-            ["jobs-1", "JOBS-*", "*", ""], ["kill", "pause", "cut off", "with its hub", "whole site"]));
+            ["jobs-1", "JOBS-*", "*"], ["kill", "pause", "cut off", "with its hub", "whole site"]));
 
     public ValueTask DisposeAsync() => _d.DisposeAsync();
 
@@ -63,8 +63,8 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
 
     [Theory]
     [InlineData("*=tier", "*=tire")]
-    [InlineData(null, "acme-1=tier")]
-    public async Task Edit_ThatLocksOutAnAgentWithoutNamingIt_IsAProblem(string? before, string after)
+    [InlineData("*=tier", "acme-1=tier")]
+    public async Task Edit_ThatLocksOutAnAgentWithoutNamingIt_IsAProblem(string before, string after)
     {
         await StartAsync(before);
 
@@ -91,7 +91,7 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     [InlineData(true)]
     public async Task Hub_CutOffForAMinute_MissesNoAgentOfTheOther(bool agentStops)
     {
-        var agent = await StartAsync(permission: null);
+        var agent = await StartAsync("*=tier");
         await _d.CutOffAsync(_d.Of(Deployment.Hub).Single(hub => hub != FindHolder()));
         await _d.AdvanceAsync(60);
         if (agentStops)
@@ -110,7 +110,7 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     [MemberData(nameof(Losses))]
     public async Task Agent_LostWhileNobodyLooks_IsMissing(string key, string loss)
     {
-        var agent = await StartAsync(key == "" ? null : $"{key}=tier");
+        var agent = await StartAsync($"{key}=tier");
         var hub = FindHolder();
         var lostAt = _d.Cluster.Time.GetUtcNow();
         await (loss switch
@@ -140,8 +140,8 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     [InlineData("jobs-1=tier", 2, "missing")]
     [InlineData("jobs-*=tier", 1, "missing")]
     [InlineData("jobs-*=tier", 2, "stopped")]
-    [InlineData(null, 1, "stopped")]
-    public async Task Agent_ThatStops_IsMissingOnlyIfItsKeyHasNoOther(string? permission, int agents, string state)
+    [InlineData("*=tier", 1, "stopped")]
+    public async Task Agent_ThatStops_IsMissingOnlyIfItsKeyHasNoOther(string permission, int agents, string state)
     {
         var agent = await StartAsync(permission);
         if (agents == 2)
@@ -163,7 +163,7 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     [Fact]
     public async Task Hubs_RestartedInTurn_StillKnowWhoIsMissingUntilItIsEvicted()
     {
-        await StartAsync(permission: null);
+        await StartAsync("*=tier");
         var lost = await _d.StartAsync(_d.Add("metered"));
         await _d.AdvanceAsync(1);
         Assert.Equal([0, 0], MeasureMissing(lost));
@@ -220,10 +220,10 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
 
     private Replica FindHolder() => _d.Of(Deployment.Hub).Single(static hub => MoveTests.CountAt(hub) > 0);
 
-    private async Task<Replica> StartAsync(string? permission, Action<Replica>? configureAgent = null)
+    private async Task<Replica> StartAsync(string permission, Action<Replica>? configureAgent = null)
     {
         await _d.StartAsync(_d.Front);
-        await _allowed.EditAsync(_d, permission is null ? [] : [permission]);
+        await _allowed.EditAsync(_d, permission);
         for (var i = 0; i < 2; i++)
         {
             var hub = _d.Add(Deployment.Hub);
