@@ -8,7 +8,7 @@ public sealed class SurfaceTests(Versions versions)
     /// <summary>The example shows that the probe works: one that finds nothing in either version would pass.</summary>
     [Theory]
     [InlineData("declarations", "variable", "WORKER_ADDR sets RpcNet:Listen:Address of a worker")]
-    [InlineData("declarations", "event", "2052 is AllowedTagsEmptied at Warning")]
+    [InlineData("declarations", "event", "2021 is MemberRefused at Warning")]
     [InlineData("help", "command", "rpcnet certs issue needs 1 arguments")]
     [InlineData("help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
     [InlineData("tool", "json", "members --json $.members[].roundTripMs = 1500")]

@@ -19,8 +19,7 @@ internal static class RevokeCommand
             }
 
             output.WriteLine($"Revoked the certificates of '{name}'.");
-            output.WriteLine($"Copy {Path.Combine(authorities.DirectoryOf(result, authority.Cluster), "ca.crl")} to the folder 'certs' of every process. Running processes use it at once.");
-            output.WriteLine("If a process sets RpcNet:Certificates:Path or TrustedCaPath, also set its RevocationListPath to that file.");
+            output.WriteLine($"Copy {Path.Combine(authorities.DirectoryOf(result, authority.Cluster), "ca.crl")} next to the ca.crt of every process. Running processes use it at once.");
             return 0;
         });
     }

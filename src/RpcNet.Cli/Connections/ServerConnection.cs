@@ -115,6 +115,7 @@ internal sealed class ServerConnection : IAsyncDisposable
             ContentRootPath = settings.Certificates ?? Path.GetTempPath(),
         });
         builder.Configuration.AddInMemoryCollection(isDevelopment ? DevelopmentSettings.Read() : CertificateSettings(settings));
+        builder.Configuration.AddInMemoryCollection(isDevelopment ? [] : MembershipSettings.Read(settings.ServerName));
         builder.Configuration.AddInMemoryCollection(TlsSettings.Read());
         builder.Services.AddRpcClients();
         if (settings.Insecure)

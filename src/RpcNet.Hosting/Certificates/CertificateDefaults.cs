@@ -76,11 +76,6 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
             options.ClosedFolder = closed;
         }
 
-        if (options.RevocationListPath is null && Exists(CertificateFolder.RevocationList))
-        {
-            options.RevocationListPath = Path.Combine(folder, CertificateFolder.RevocationList);
-        }
-
         string Resolve(string file) => CertificateFiles.Resolve(host.ContentRootPath, Path.Combine(folder, file));
 
         bool Exists(string file) => File.Exists(Resolve(file));

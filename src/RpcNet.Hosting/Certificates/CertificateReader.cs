@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cluster;
@@ -36,7 +35,14 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var trusted = names.Values.Select(static n => n.Roots).Append(roots).Append(clusterRoots).SelectMany(static r => r ?? []).ToList();
         var authorities = trusted.Concat(identities.SelectMany(static i => i.Intermediates)).ToList();
         var forMembers = names.GetValueOrDefault(options.Cluster.TargetHost ?? "")?.Identity ?? own;
-        var (revoked, revocationProblem) = ReadRevocations(options.RevocationListPath, authorities, last?.Revoked, problems);
+        var revoked = RevocationFiles.Read(sources, root, authorities, last?.Revoked, time.GetUtcNow());
+
+        // While the process runs, an unusable list doesn't keep new certificates from being used.
+        if (last is null)
+        {
+            problems.AddRange(revoked.Problems);
+        }
+
         var set = new CertificateSet(sources, accepted, time)
         {
             Names = names,
@@ -49,10 +55,9 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                 sources.Cluster.ClusterName ?? ClusterOptions.DefaultClusterName,
                 options.Cluster,
                 [.. new[] { forMembers, caller }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()],
-                Dns.GetHostName()),
+                last?.Members),
             Issuers = authorities,
             Revoked = revoked,
-            RevocationProblem = revocationProblem,
         };
         var mustProveMembership = problems.Count == before && member && !options.Cluster.AllowAnonymous;
         if (mustProveMembership && set.Client is null && own is { } lacking)
@@ -72,8 +77,8 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
     /// <summary>Returns the same certificates with the current revocation lists, if those can be used.</summary>
     public CertificateSet UpdateRevocations(CertificateSources sources, CertificateSet set, List<string> problems)
     {
-        var (revoked, problem) = ReadRevocations(sources.Process.RevocationListPath, set.Issuers, set.Revoked, problems);
-        problems.AddRange(problem is null ? [] : [problem]);
+        var revoked = RevocationFiles.Read(sources, root, set.Issuers, set.Revoked, time.GetUtcNow());
+        problems.AddRange(revoked.Problems);
         return set.With(revoked);
     }
 
@@ -123,6 +128,12 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                         + $"with it, the other members would refuse this one: {complaint}.");
                 return;
             }
+
+            if (set.Members.RefuseUnstated(identity.Certificate, set.ClusterRoots ?? []) is { } unstated)
+            {
+                problems.Add(unstated);
+                return;
+            }
         }
     }
 
@@ -130,10 +141,10 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
     /// <param name="sources">The options.</param>
     /// <param name="revoked">The revocation lists in use, whose end of validity is also a change.</param>
     /// <param name="cancellationToken">Cancels the reading.</param>
-    public async Task<Dictionary<string, object>> StampAsync(CertificateSources sources, RevocationLists? revoked, CancellationToken cancellationToken)
+    public async Task<Dictionary<string, object>> StampAsync(CertificateSources sources, RevocationFiles? revoked, CancellationToken cancellationToken)
     {
         var stamps = new Dictionary<string, object>(StringComparer.Ordinal) { [nameof(revoked)] = revoked?.NextUpdate < time.GetUtcNow() };
-        foreach (var path in sources.Paths)
+        foreach (var path in sources.Paths.Concat(RevocationFiles.ListPlaces(sources, root)))
         {
             stamps[path] = Stamp(CertificateFiles.Resolve(root, path));
         }
@@ -245,31 +256,6 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         {
             problems.AddRange(e.Problems);
             return null;
-        }
-    }
-
-    /// <summary>Reads the revocation lists. While the process runs, unusable ones don't keep new certificates from being used.</summary>
-    private (RevocationLists? Lists, string? Problem) ReadRevocations(
-        string? path, IReadOnlyCollection<X509Certificate2> authorities, RevocationLists? last, List<string> problems)
-    {
-        if (path is not { Length: > 0 })
-        {
-            return (null, null);
-        }
-
-        try
-        {
-            var setting = $"{Key}:RevocationListPath = '{path}'";
-            return (RevocationLists.Load(CertificateFiles.Open(root, path, setting), setting, authorities, time.GetUtcNow()), null);
-        }
-        catch (RpcNetStartupException e) when (last is not null)
-        {
-            return (last, e.Message);
-        }
-        catch (RpcNetStartupException e)
-        {
-            problems.AddRange(e.Problems);
-            return (null, null);
         }
     }
 

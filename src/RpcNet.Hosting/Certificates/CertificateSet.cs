@@ -9,7 +9,7 @@ namespace RpcNet.Hosting.Certificates;
 /// <param name="time">The clock.</param>
 internal sealed class CertificateSet(CertificateSources sources, AcceptedChains accepted, TimeProvider time)
 {
-    private RevocationLists? _revoked;
+    private RevocationFiles _revoked = new();
 
     /// <summary>The process's own certificate; null when a process that only calls has none.</summary>
     public TlsIdentity? Own { get; init; }
@@ -33,11 +33,7 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     /// <summary>The authorities that may sign revocation lists.</summary>
     public required IReadOnlyCollection<X509Certificate2> Issuers { get; init; }
 
-    /// <summary>Null when revocation isn't checked.</summary>
-    public RevocationLists? Revoked { get => _revoked; init => _revoked = value; }
-
-    /// <summary>Why <see cref="Revoked"/> is still that of the last time; null when it isn't.</summary>
-    public string? RevocationProblem { get; init; }
+    public RevocationFiles Revoked { get => _revoked; init => _revoked = value; }
 
     /// <summary>
     /// The authorities of callers and members together: which of them a client is isn't known before the end of the handshake.
@@ -53,7 +49,7 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     public IEnumerable<TlsIdentity> Identities => Names.Values.Select(static n => n.Identity).Append(Own).OfType<TlsIdentity>().Distinct();
 
     /// <summary>Returns a copy with other revocation lists.</summary>
-    public CertificateSet With(RevocationLists? revoked)
+    public CertificateSet With(RevocationFiles revoked)
     {
         var copy = (CertificateSet)MemberwiseClone();
         copy._revoked = revoked;
@@ -93,7 +89,8 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
         var complaint = JudgeChain(roots, context, checksName: false);
         var isOfCallers = complaint is not null && roots == ClusterRoots && Roots is { } callers && callers != roots
             && JudgeChain(callers, context, checksName: false) is null;
-        return Members.Identify(context, new PeerTrust(complaint, isOfCallers), isReported);
+        var isListed = roots.Any(root => root.RawDataMemory.Span.SequenceEqual(context.Certificate.RawDataMemory.Span));
+        return Members.Identify(context, new PeerTrust(complaint, isOfCallers, isListed), isReported);
     }
 
     /// <param name="client">The name of the client that calls the members; null for the process itself.</param>

@@ -13,7 +13,7 @@ internal sealed record ChainLapse(LapseKind Kind, string Reason)
 {
     /// <returns>Null while the chain is valid.</returns>
     public static ChainLapse? Find(AcceptedChain chain, CertificateSet set, DateTimeOffset now) =>
-        set.Revoked is { } lists && chain.Links.Select(lists.Judge).OfType<string>().FirstOrDefault() is { } revoked ? new(LapseKind.Revoked, revoked)
+        chain.Links.Select(set.Revoked.Judge).OfType<string>().FirstOrDefault() is { } revoked ? new(LapseKind.Revoked, revoked)
         : chain.FirstToExpire.NotAfter < now ? new(LapseKind.Expired, chain.FirstToExpire.Expiry)
         : FindDistrust(chain, set.Authorities);
 

@@ -13,13 +13,22 @@ namespace RpcNet.Hosting.Certificates;
 /// <param name="cluster">The cluster's name.</param>
 /// <param name="options">The section RpcNet:Certificates:Cluster.</param>
 /// <param name="own">The certificates that this process presents to members.</param>
-/// <param name="machine">This machine's name.</param>
-internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOptions options, IReadOnlyList<X509Certificate2> own, string machine)
+/// <param name="last">The rules before the certificates were read again; null at the start.</param>
+internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOptions options, IReadOnlyList<X509Certificate2> own, MemberRules? last)
 {
     private const string Key = $"{RpcNetOptions.SectionName}:Certificates:Cluster";
 
     private readonly string? _targetHost = options.TargetHost is { Length: > 0 } name ? name : null;
     private readonly List<CertificateNames> _own = [.. own.Select(static c => new CertificateNames(c))];
+
+    /// <summary>The own keys, and those that they have renewed. Open connections of other members still have the earlier ones.</summary>
+    private readonly HashSet<(string Subject, string Key)> _keys =
+    [
+        .. own.Select(static c => (c.Subject, c.GetPublicKeyString())),
+        .. (last?._keys ?? []).Where(earlier => own.Any(c => c.Subject == earlier.Subject)),
+    ];
+
+    private bool HasOwnAuthority => options.TrustedCaPath is { Length: > 0 };
 
     /// <summary>Decides who a peer is, whichever side connected.</summary>
     /// <param name="context">The peer.</param>
@@ -37,16 +46,42 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
         try
         {
             var peer = new CertificateNames(context.Certificate);
-            return RefuseUnexpected(peer, context)
-                ?? IdentifyByUri(peer, isReported)
-                ?? (_targetHost is not null ? IdentifyByTargetHost(peer, _targetHost, isReported)
-                    : isReported ? Member("a director reports it")
-                    : IdentifyWithoutTargetHost(peer));
+            if ((RefuseUnexpected(peer, context) ?? IdentifyByUri(peer, isReported)) is { } verdict)
+            {
+                return verdict;
+            }
+
+            // A member may list the self-signed certificates of callers too, but a client lists only those of its servers.
+            var isShared = IsShared(peer) || (trust.IsListed && HasOwnAuthority) || (isReported && (trust.IsListed || peer.IsOfDevelopment));
+            return _targetHost is null
+                ? IdentifyWithoutTargetHost(peer, isShared, isReported ? context : null)
+                : IdentifyByTargetHost(peer, _targetHost, isShared, isReported);
         }
         catch (CryptographicException e)
         {
             return new(PeerRole.Nobody, $"the names of the certificate '{context.Certificate.Subject}' can't be read: {e.Message}");
         }
+    }
+
+    /// <summary>
+    /// Checks that a member can recognize the others. Sharing a certificate isn't enough for that, unless nothing else is trusted: the
+    /// member can't know that the others share it, and a renewal with a new key would split the cluster.
+    /// </summary>
+    /// <param name="certificate">One of the member's own certificates.</param>
+    /// <param name="roots">The authorities of members.</param>
+    /// <returns>The setting to write; null if membership is stated.</returns>
+    public string? RefuseUnstated(X509Certificate2 certificate, X509Certificate2Collection roots)
+    {
+        var names = new CertificateNames(certificate);
+        var trustsOnlyItself = roots.All(root => root.GetPublicKeyString() == names.Key);
+        if (_targetHost is not null || HasOwnAuthority || names.Member is not null || names.IsOfDevelopment || trustsOnlyItself)
+        {
+            return null;
+        }
+
+        return $"{Key}:TargetHost = '': nothing tells the members of the cluster from other owners of a trusted certificate. "
+            + $"Set it to a DNS name that only members' certificates have (this one is for {names.Summary}). "
+            + $"Or set {Key}:TrustedCaPath to a file with the members' certificates, or with an authority that issues no others.";
     }
 
     private static PeerVerdict Member(string rule) => new(PeerRole.Member, rule);
@@ -78,6 +113,11 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
                 : Caller(peer, $"is that of an agent of the cluster '{agent.Cluster}'");
         }
 
+        if (peer.IsOfKind("agent", cluster))
+        {
+            return Caller(peer, "names an agent, but allows server authentication. Issue one with `rpcnet certs issue NAME --agent`");
+        }
+
         if (peer.Member is { } member && (isReported || member.IsOf(cluster)))
         {
             return Member("the certificate names the node");
@@ -96,7 +136,11 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
             : null;
     }
 
-    private PeerVerdict IdentifyByTargetHost(CertificateNames peer, string name, bool isReported)
+    /// <summary>All processes with development certificates use one file, and its authority issues nothing else.</summary>
+    private bool IsShared(CertificateNames peer) =>
+        _keys.Any(k => k.Key == peer.Key) || (peer.IsOfDevelopment && _own.Exists(static o => o.IsOfDevelopment));
+
+    private PeerVerdict IdentifyByTargetHost(CertificateNames peer, string name, bool isShared, bool isReported)
     {
         if (RefuseUnlessValid(peer, name, $". Members need this name ({Key}:TargetHost)") is { } refusal)
         {
@@ -105,25 +149,41 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
 
         // A client outside the cluster can't know which wildcard certificate the members share.
         var isOutside = isReported && !_own.Exists(o => o.Lists(name));
-        var isOwn = _own.Exists(peer.HasSameOwner);
-        return peer.Lists(name) || isOwn || isOutside || options.AllowAnonymous
-            ? new(PeerRole.Member, $"{Key}:TargetHost = '{name}'", IsInferred: !isOwn && ServiceNames.IsOfMachine(name.TrimEnd('.'), machine))
+        return peer.Lists(name) || isShared || isOutside || options.AllowAnonymous
+            ? Member($"{Key}:TargetHost = '{name}'")
             : Caller(
                 peer,
                 $"matches '{name}' ({Key}:TargetHost) only by a wildcard or its common name, so it may be that of a caller. "
-                + "Add this DNS name to the certificates of all members, or let them share one certificate");
+                + "Add this DNS name to the certificates of all members, or let them share one key");
     }
 
-    private PeerVerdict IdentifyWithoutTargetHost(CertificateNames peer)
+    /// <param name="peer">The peer.</param>
+    /// <param name="isShared">Whether it has the certificate that the members share.</param>
+    /// <param name="reported">The connection, if a director has reported the peer.</param>
+    private PeerVerdict IdentifyWithoutTargetHost(CertificateNames peer, bool isShared, PeerCertificateContext? reported)
     {
         if (options.AllowAnonymous)
         {
             return Member($"{Key}:AllowAnonymous = true");
         }
 
-        if (_own.Exists(peer.HasSameOwner))
+        if (isShared)
         {
-            return Member("the certificate is this node's own, or a renewal of it");
+            return Member("the members share this certificate");
+        }
+
+        // RefuseUnexpected has checked the name.
+        if (reported?.TargetHost is { } expected && !IPAddress.TryParse(expected, out _))
+        {
+            return Member($"the client expects the name '{expected}'");
+        }
+
+        if (!HasOwnAuthority)
+        {
+            return Caller(
+                peer,
+                $"names no node, so it may be that of another service. Set {Key}:TargetHost to a DNS name that only members' certificates "
+                + $"have. If the authority issues certificates to members only, set {Key}:TrustedCaPath");
         }
 
         if (!peer.CanServe && _own.TrueForAll(static o => o.CanServe))
@@ -133,25 +193,6 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
                 $"is for clients only, unlike this node's. Give members the usage server authentication, or set {Key}:TargetHost to a name that only members have");
         }
 
-        if (options.TrustedCaPath is { Length: > 0 })
-        {
-            return Member($"{Key}:TrustedCaPath = '{options.TrustedCaPath}'");
-        }
-
-        if (_own.Select(static o => o.Member).OfType<MemberName>().FirstOrDefault() is { } local)
-        {
-            return Caller(
-                peer,
-                $"names no node, but this node's does ({local}), so it may be that of a caller. "
-                + $"Issue one with `rpcnet certs issue`, or set {Key}:TargetHost to a name that only members have");
-        }
-
-        return _own.Select(o => ServiceNames.FindCommon(o, peer, machine)).OfType<string>().FirstOrDefault() is { } common
-            ? new(PeerRole.Member, $"the certificate has the name '{common}', as this node's has", IsInferred: !_own.Exists(o => o.Dns.SetEquals(peer.Dns)))
-            : Caller(
-                peer,
-                $"has no DNS name in common with this node's ({string.Join(", ", _own.Select(static o => o.Summary))}), so it may be that of a caller. "
-                + $"Wildcards, localhost and names of machines don't count. Give all members a name in common and set {Key}:TargetHost to it. "
-                + $"If the authority issues certificates to members only, set {Key}:TrustedCaPath");
+        return Member($"{Key}:TrustedCaPath = '{options.TrustedCaPath}'");
     }
 }

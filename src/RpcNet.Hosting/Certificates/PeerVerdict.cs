@@ -22,8 +22,7 @@ internal enum PeerRole
 /// <summary>Who a certificate is, and why.</summary>
 /// <param name="Role">Who it is.</param>
 /// <param name="Reason">For a member, the rule that admits it. For all others, why they aren't members and what to set.</param>
-/// <param name="IsInferred">Whether it's a member only because of a name that callers may have too.</param>
-internal sealed record PeerVerdict(PeerRole Role, string Reason, bool IsInferred = false)
+internal sealed record PeerVerdict(PeerRole Role, string Reason)
 {
     /// <summary>Why the peer isn't a member; null if it is one.</summary>
     public string? Refusal => Role == PeerRole.Member ? null : Reason;
@@ -34,4 +33,5 @@ internal sealed record PeerVerdict(PeerRole Role, string Reason, bool IsInferred
 /// <summary>What the authorities say about a certificate's chain, usage, validity and revocation.</summary>
 /// <param name="Complaint">Why the members' authorities don't accept it; null if they do.</param>
 /// <param name="IsOfCallers">Whether the callers' authorities accept it instead.</param>
-internal readonly record struct PeerTrust(string? Complaint, bool IsOfCallers = false);
+/// <param name="IsListed">Whether the file of the members' authorities has this very certificate.</param>
+internal readonly record struct PeerTrust(string? Complaint, bool IsOfCallers = false, bool IsListed = false);

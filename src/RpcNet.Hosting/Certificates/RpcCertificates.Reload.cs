@@ -48,7 +48,7 @@ internal sealed partial class RpcCertificates
         CertificateSources sources, Dictionary<string, object> stamps, CancellationToken cancellationToken)
     {
         var problems = Missing(sources);
-        var set = await ReadAsync(_reader!, sources, problems, cancellationToken).ConfigureAwait(false);
+        var set = await ReadAsync(_reader!, sources, _set, problems, cancellationToken).ConfigureAwait(false);
         _refused = problems.Count > 0 ? (sources, stamps) : null;
         if (_refused is null)
         {
@@ -106,7 +106,7 @@ internal sealed partial class RpcCertificates
         // The stamps are older than what is read, so that a change in between is noticed the next time.
         _stamps = stamps;
         var problems = new List<string>();
-        if (await ReadAsync(_reader!, _sources, problems, cancellationToken).ConfigureAwait(false) is { } set)
+        if (await ReadAsync(_reader!, _sources, _set, problems, cancellationToken).ConfigureAwait(false) is { } set)
         {
             await UseAsync(set).ConfigureAwait(false);
             return;
@@ -130,9 +130,9 @@ internal sealed partial class RpcCertificates
             HostingLog.RestartNeeded(_logger, "the first TrustedCaPath of a server");
         }
 
-        if (set.RevocationProblem is { } problem)
+        if (set.Revoked.Problems.Count > 0)
         {
-            HostingLog.CertificatesNotReloaded(_logger, problem);
+            Report([.. set.Revoked.Problems]);
         }
         else
         {

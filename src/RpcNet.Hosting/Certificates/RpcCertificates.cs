@@ -132,7 +132,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         _reader = new CertificateReader(_environment.ContentRootPath, StoreNames, member, Chains, _time);
         var problems = Missing(_sources);
         var stamps = await StampAsync(_sources, cancellationToken).ConfigureAwait(false);
-        var set = await ReadAsync(_reader, _sources, problems, cancellationToken).ConfigureAwait(false);
+        var set = await ReadAsync(_reader, _sources, last: null, problems, cancellationToken).ConfigureAwait(false);
         if (problems.Count > 0 && InspectedHost.IsCurrent)
         {
             _temporary ??= await TemporaryCertificates.CreateAsync(_reader, _time, cancellationToken).ConfigureAwait(false);
@@ -185,7 +185,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         var sources = _sources with { Process = await WithDevelopmentAsync(_sources.Process, cancellationToken).ConfigureAwait(false) };
         var reader = new CertificateReader(_environment.ContentRootPath, StoreNames, false, Chains, _time);
         List<string> problems = [];
-        var set = await ReadAsync(reader, sources, problems, cancellationToken).ConfigureAwait(false);
+        var set = await ReadAsync(reader, sources, last: null, problems, cancellationToken).ConfigureAwait(false);
         if (problems.Count > 0)
         {
             throw new RpcNetStartupException(problems);
@@ -326,9 +326,9 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
     /// <summary>Returns null if the certificates can't be used.</summary>
     private async Task<CertificateSet?> ReadAsync(
-        CertificateReader reader, CertificateSources sources, List<string> problems, CancellationToken cancellationToken)
+        CertificateReader reader, CertificateSources sources, CertificateSet? last, List<string> problems, CancellationToken cancellationToken)
     {
-        var set = await reader.ReadAsync(sources, _set, problems, cancellationToken).ConfigureAwait(false);
+        var set = await reader.ReadAsync(sources, last, problems, cancellationToken).ConfigureAwait(false);
         if (!_environment.IsDevelopment() && set?.Identities.Any(static i => i.Certificate.Issuer == DevelopmentCertificates.AuthorityName) == true)
         {
             problems.Add(

@@ -25,7 +25,6 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
     private readonly IRpcCertificates _certificates;
     private readonly ILogger _logger;
     private readonly HashSet<(string Certificate, string Address)> _admitted = [];
-    private bool _hasWarned;
 
     public MemberConnectionHandler(ClusterNode node, IRpcCertificates certificates, ILoggerFactory loggers)
     {
@@ -67,11 +66,6 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
         {
             HostingLog.MemberRefused(_logger, IdentityOf(certificate), connection.RemoteEndPoint, complaint);
             return false;
-        }
-
-        if (verdict.IsInferred && !Interlocked.Exchange(ref _hasWarned, true))
-        {
-            HostingLog.MemberInferred(_logger, IdentityOf(certificate), verdict.Reason, $"{RpcNetOptions.SectionName}:Certificates:Cluster:TargetHost");
         }
 
         if (IsNew(certificate.Thumbprint, connection.RemoteEndPoint.Address.ToString()))

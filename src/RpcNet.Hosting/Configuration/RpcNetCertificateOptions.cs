@@ -9,7 +9,7 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
 {
     /// <summary>
     /// A folder with the files tls.crt, tls.key and ca.crt, as <c>rpcnet certs issue</c> and Kubernetes secrets have them, and ca.crl if there is a
-    /// revocation list. They stand in for those of Path, TrustedCaPath and RevocationListPath that aren't set. Set it when several processes have
+    /// revocation list. They stand in for those of Path, KeyPath and TrustedCaPath that aren't set. Set it when several processes have
     /// the same content root.
     /// </summary>
     /// <value>
@@ -20,9 +20,9 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
 
     /// <summary>
     /// A file with the revocation lists (CRL) of the authorities. Certificates on a list are refused, and the connections of members and callers
-    /// that have one are closed. Set it when a stolen key must stop working before its certificate expires.
+    /// that have one are closed. A file named ca.crl beside a certificate or an authority is read without this setting, and in addition to it.
     /// </summary>
-    /// <value>A path to PEM or DER, relative to the content root. Default null: revocation isn't checked.</value>
+    /// <value>A path to PEM or DER, relative to the content root. Default null: only ca.crl is read.</value>
     public string? RevocationListPath { get; set; }
 
     /// <summary>
@@ -60,7 +60,7 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
 public sealed class RpcNetClusterCertificateOptions
 {
     /// <summary>
-    /// A PEM file with the authorities that the certificates of members must chain to. Set it when these authorities issue certificates to members
+    /// A PEM file with the certificates of members, or the authorities that they must chain to. Set it when these authorities issue certificates to members
     /// only: every process that has one can join, unless the certificate is that of a client or an operator.
     /// </summary>
     /// <value>A path, relative to the content root. Default null: RpcNet:Certificates:TrustedCaPath, whose certificates may be those of callers.</value>
@@ -69,10 +69,10 @@ public sealed class RpcNetClusterCertificateOptions
     /// <summary>
     /// A name that the certificate of every member is valid for. Set it when the authority also issues certificates to processes that aren't
     /// members: without the name, a process can neither join nor answer calls as a worker, unless its certificate names a node of this cluster.
-    /// Among members, a wildcard or a common name counts only if they share that certificate.
+    /// Among members, a wildcard or a common name counts only if they share that certificate's key.
     /// </summary>
     /// <value>
-    /// A DNS name. Default null: a member's certificate names a node, or has a DNS name in common with this node's certificate, as replicas have.
+    /// A DNS name. Default null: a member doesn't start unless its certificate names a node or is the only trusted one, or TrustedCaPath is set here.
     /// </value>
     public string? TargetHost { get; set; }
 

@@ -76,9 +76,6 @@ internal static partial class HostingLog
     [LoggerMessage(2030, LogLevel.Information, "Admitted {Identity} at {RemoteEndPoint} as a member of the cluster: {Rule}")]
     public static partial void MemberAdmitted(ILogger logger, string identity, IPEndPoint remoteEndPoint, string rule);
 
-    [LoggerMessage(2031, LogLevel.Warning, "{Identity} is a member only because {Rule}. A caller that shares a name with this node could join too. Set {Key} to a name that only members have")]
-    public static partial void MemberInferred(ILogger logger, string identity, string rule, string key);
-
     [LoggerMessage(2032, LogLevel.Information, "Closed the gossip connection with {RemoteEndPoint}, so that the member presents its current certificate: {Reason}")]
     public static partial void MemberConnectionOutdated(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 
@@ -99,13 +96,6 @@ internal static partial class HostingLog
 
     [LoggerMessage(2051, LogLevel.Information, "The configuration changed which agents this member accepts: {Keys}")]
     public static partial void AgentsReloaded(ILogger logger, string keys);
-
-    [LoggerMessage(
-        2052,
-        LogLevel.Warning,
-        "{Key} has become empty, so no agent may claim a tag. After a restart, an empty list allows all tags. "
-            + "To prevent that, add the key * with an empty value")]
-    public static partial void AllowedTagsEmptied(ILogger logger, string key);
 
     [LoggerMessage(2026, LogLevel.Error, "These settings have changed but need a restart of the process: {Keys}")]
     public static partial void RestartNeeded(ILogger logger, string keys);

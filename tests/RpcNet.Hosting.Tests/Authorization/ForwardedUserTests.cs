@@ -123,8 +123,8 @@ public sealed class ForwardedUserTests
     {
         await using var real = new CertifiedCluster { Configure = static rpc => Serve(rpc) };
         var shared = CertificateShape.Issue("CN=x localhost 127.0.0.1", real.Root);
-        await real.StartAsync("a", shared);
-        await real.StartAsync("b", shared);
+        await real.StartAsync("a", shared, "Cluster:TrustedCaPath=ca.crt");
+        await real.StartAsync("b", shared, "Cluster:TrustedCaPath=ca.crt");
         await using var a = await RpcTestHost.StartAsync(static b => Serve(b.Services.AddRpcNet().AddCluster(o => o.Tags["id"] = "a")));
         await using var b = await RpcTestHost.StartAsync(
             static b => b.Services.AddRpcNet().AddCluster(o => o.NodeId = "b"), new() { Join = a });

@@ -38,7 +38,7 @@ public sealed class AdmissionTests : IAsyncDisposable
     [InlineData("usage missing", "isn't trusted")]
     [InlineData("revoked", "has been revoked")]
     [InlineData("other cluster", "is for the cluster 'billing', and this is 'rpcnet'")]
-    [InlineData("no node", "names no node, but this node's does (spiffe://rpcnet/member/local)")]
+    [InlineData("no node", "names no node, so it may be that of another service")]
     public async Task Certificate_OfNoMember_IsRefusedWhicheverSideConnects(string flaw, string reason)
     {
         using var others = new Identities();
@@ -62,18 +62,17 @@ public sealed class AdmissionTests : IAsyncDisposable
         }
     }
 
-    [Fact]
-    public async Task Names_InCommon_AdmitReplicasAndNotCallers()
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Development")]
+    public async Task Member_WithoutAStatedMembership_DoesNotStart(string environment)
     {
         _identities.Write(_folder.File("certs"), _identities.Issue(null, ["orders", "orders.default.svc"]));
-        var certificates = await LoadAsync();
-        Assert.Null(certificates.ValidateMember(Context(_identities.Issue(null, ["other", "ORDERS"]), isServer: false)));
-        Assert.Null(certificates.ValidateMember(Context(_identities.Issue(Node), isServer: false)));
 
-        var complaint = certificates.ValidateMember(Context(_identities.Issue(null, ["billing"]), isServer: false));
-        Assert.Contains("has no DNS name in common with this node's (orders, orders.default.svc)", complaint);
-        Assert.Contains("set RpcNet:Certificates:Cluster:TargetHost", complaint);
-        Assert.Contains("set RpcNet:Certificates:Cluster:TrustedCaPath", complaint);
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => LoadAsync(static o => o.Certificates.Directory = "certs", environment));
+
+        Assert.StartsWith("RpcNet:Certificates:Cluster:TargetHost = '': ", e.Message);
+        Assert.Contains("this one is for orders, orders.default.svc", e.Message);
     }
 
     [Fact]
@@ -107,8 +106,8 @@ public sealed class AdmissionTests : IAsyncDisposable
     public async Task Worker_ReportedByADirectorOfAnotherCluster_IsAccepted()
     {
         _identities.Write(_folder.File("certs"), _identities.Issue(null, ["orders"]));
-        var certificates = await LoadAsync();
-        var billing = Context(_identities.Issue(null, ["billing"]), isServer: true);
+        var certificates = await LoadAsync(static o => o.Certificates.Cluster.TargetHost = "orders");
+        var billing = Context(_identities.Issue("spiffe://billing/member/a"), isServer: true);
         Assert.Null(certificates.GetWorkerValidator("IBilling", isReported: true)(billing));
         Assert.NotNull(certificates.GetWorkerValidator(null, isReported: false)(billing));
     }

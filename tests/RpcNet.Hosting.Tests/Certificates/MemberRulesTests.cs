@@ -10,7 +10,7 @@ public sealed class MemberRulesTests
 {
     private const string Name = "orders.company.example";
 
-    /// <summary>Names that the certificates of unrelated services have in common. The machine is app1.</summary>
+    /// <summary>Names that the certificates of unrelated services have in common.</summary>
     private static readonly string[] s_extras =
     [
         "", " localhost", " LOCALHOST.", " localhost.localdomain ip6-localhost host.docker.internal app.localhost", " 127.0.0.1 ::1 10.0.0.1",
@@ -62,12 +62,37 @@ public sealed class MemberRulesTests
     }
 
     [Fact]
-    public void SharedCertificate_Renewed_IsAMember()
+    public void SameSubjectAndNames_WithAnotherKey_MakeNoMember()
     {
-        foreach (var shape in from own in s_members from extra in s_extras select own + extra)
+        foreach (var shape in from own in s_shared from extra in s_extras select own + extra)
         {
-            Expect(PeerRole.Member, shape, shape, Get(shape, isOwn: true).Certificate.MatchesHostname(Name) ? s_settings : s_settings[..2]);
+            Expect(PeerRole.Caller, shape, shape, [new(), .. s_byName]);
         }
+    }
+
+    [Theory]
+    [InlineData("CN=*.company.example *.company.example", true)]
+    [InlineData("CN=a " + Name, false)]
+    public void SharedKey_ThatThisNodeHadBefore_CountsAfterARenewal(string next, bool isMember)
+    {
+        var renewed = new MemberRules("rpcnet", s_byName[0], [Get(next, isOwn: false).Certificate], CreateRules(s_shared[0], s_byName[0]));
+        Assert.Equal(isMember, renewed.Identify(new(Get(s_shared[0], isOwn: true).Certificate, [], null, null), default).Refusal is null);
+    }
+
+    [Fact]
+    public void AgentsName_InACertificateForServers_MakesNoMember() =>
+        Expect(PeerRole.Caller, s_named[0], $"{s_named[0]} spiffe://rpcnet/agent/office", s_settings);
+
+    [Theory]
+    [InlineData("10.0.0.1", false, false)]
+    [InlineData("10.0.0.1", true, true)]
+    [InlineData(Name, false, true)]
+    [InlineData("web.company.example", false, false)]
+    public void Worker_ThatADirectorReports_NeedsAStatedNameOrItsOwnEntry(string dialed, bool isListed, bool isMember)
+    {
+        var worker = new PeerCertificateContext(Get($"{s_named[0]} 10.0.0.1", isOwn: false).Certificate, [], dialed, null);
+        var verdict = CreateRules("CN=web web", new()).Identify(worker, new PeerTrust(null, IsListed: isListed), isReported: true);
+        Assert.Equal(isMember, verdict.Refusal is null);
     }
 
     [Fact]
@@ -80,11 +105,12 @@ public sealed class MemberRulesTests
     }
 
     [Fact]
-    public void OwnCertificates_WithTheNameOfTheService_AreMembers()
+    public void OwnCertificates_WithTheNameOfTheService_AreMembersOnlyByASetting()
     {
         foreach (var (own, peer) in from own in s_named from peer in s_named from extra in s_extras select (own, peer + extra))
         {
-            Expect(PeerRole.Member, own, peer, s_settings);
+            Expect(PeerRole.Member, own, peer, s_settings[1..]);
+            Expect(PeerRole.Caller, own, peer, [new()]);
         }
     }
 
@@ -94,7 +120,7 @@ public sealed class MemberRulesTests
         var peer = $"{s_named[0]} +client";
         Expect(PeerRole.Caller, s_named[0], peer, s_settings[..2]);
         Expect(PeerRole.Member, s_named[0], peer, s_byName);
-        Expect(PeerRole.Member, $"{s_named[1]} +client", peer, s_settings);
+        Expect(PeerRole.Member, $"{s_named[1]} +client", peer, s_settings[1..]);
     }
 
     [Theory]
@@ -109,18 +135,6 @@ public sealed class MemberRulesTests
         Assert.Equal(isMember ? PeerRole.Member : PeerRole.Caller, verdict.Role);
     }
 
-    [Theory]
-    [InlineData("localhost", "CN=web web localhost", true)]
-    [InlineData("127.0.0.1", "CN=web web 127.0.0.1", true)]
-    [InlineData("app1.company.example", "CN=web app1.company.example", true)]
-    [InlineData("localhost", "CN=a orders localhost 127.0.0.1", false)]
-    [InlineData("orders", "CN=b orders localhost", false)]
-    public void TargetHost_ThatNamesAMachine_AdmitsOthersWithAWarning(string name, string peer, bool warns)
-    {
-        var verdict = CreateRules("CN=a orders localhost 127.0.0.1", new() { TargetHost = name }).Identify(new(Get(peer, isOwn: false).Certificate, [], null, null), default);
-        Assert.Equal((PeerRole.Member, warns), (verdict.Role, verdict.IsInferred));
-    }
-
     [Fact]
     public void CallersAuthority_IsNotRecommendedForMembers()
     {
@@ -131,7 +145,7 @@ public sealed class MemberRulesTests
 
     private static TlsIdentity Get(string shape, bool isOwn) => s_certificates.GetOrAdd((shape, isOwn), static k => CertificateShape.Issue(k.Shape, issuer: null));
 
-    private static MemberRules CreateRules(string own, RpcNetClusterCertificateOptions options) => new("rpcnet", options, [Get(own, isOwn: true).Certificate], "app1");
+    private static MemberRules CreateRules(string own, RpcNetClusterCertificateOptions options) => new("rpcnet", options, [Get(own, isOwn: true).Certificate], last: null);
 
     private static void Expect(PeerRole role, string own, string peer, RpcNetClusterCertificateOptions[] settings)
     {

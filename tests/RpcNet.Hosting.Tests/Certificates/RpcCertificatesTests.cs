@@ -89,7 +89,7 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
     {
         UsePem(PemFiles.Both);
         PemFiles.WriteAuthority(_folder.File("ca.pem"));
-        _options.Certificates.TrustedCaPath = "ca.pem";
+        _options.Certificates.TrustedCaPath = _options.Certificates.Cluster.TrustedCaPath = "ca.pem";
         var certificates = await LoadAsync(member: true);
         Assert.Equal("CN=both", certificates.GetServerIdentity("any")!.Certificate.Subject);
         Assert.Equal("CN=both", certificates.ClientIdentity!.Certificate.Subject);
@@ -167,6 +167,7 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
     {
         // As ca.crt of cert-manager is where its issuer was given an intermediate without the root.
         UseCompany(CompanyAuthority.Create(), "issuing-ca.crt");
+        _options.Certificates.Cluster.TargetHost = "orders";
         var certificates = await LoadAsync(member: true);
         Assert.Null(certificates.ValidateMember(ContextOf(_folder.Path, "leaf.crt")));
 
@@ -192,6 +193,7 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
             UseCompany(CompanyAuthority.Create(), "ca.crt");
         }
 
+        _options.Certificates.Cluster.TargetHost = isConfigured ? "orders" : null;
         var serves = isConfigured || environment == "Development";
         var certificates = await LoadAsync(serves, member: serves, environment);
         List<PeerCertificateValidator> validators = [certificates.ValidateServer, certificates.GetServerValidator("orders")];

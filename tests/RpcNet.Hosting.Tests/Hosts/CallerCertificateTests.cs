@@ -13,8 +13,9 @@ public sealed class CallerCertificateTests : IAsyncDisposable
     [Theory]
     [InlineData("CN=a orders.company.example", "Cluster:TargetHost=orders.company.example", "CN=web *.company.example")]
     [InlineData("CN=orders orders", "Cluster:TargetHost=orders", "CN=orders")]
-    [InlineData("CN=orders orders localhost", "", "CN=web web localhost")]
-    [InlineData("CN=orders orders localhost", "", "CN=web web localhost", "Development")]
+    [InlineData("CN=x *.company.example", "Cluster:TargetHost=orders.company.example", "CN=x *.company.example")]
+    [InlineData("CN=orders orders api", "Cluster:TargetHost=orders", "CN=web web api")]
+    [InlineData("CN=a spiffe://rpcnet/member/a api", "", "CN=web web api", "Development")]
     [InlineData("CN=a spiffe://rpcnet/member/a localhost", "Cluster:TrustedCaPath=ca.crt", "CN=web spiffe://rpcnet/client/web +client")]
     public async Task Caller_CanCall_ButNeitherDrainNorJoin(string member, string settings, string caller, string environment = "Production")
     {
@@ -52,18 +53,23 @@ public sealed class CallerCertificateTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("CN=company *.company.example", "Cluster:TargetHost=orders.company.example", false)]
-    [InlineData("CN=localhost +ca", "", true)]
-    public async Task Members_WithTheOldAndTheRenewedSharedCertificate_WorkTogether(string shape, string settings, bool isSelfSigned)
+    [InlineData("CN=company *.company.example", "Cluster:TargetHost=orders.company.example Cluster:TrustedCaPath=members.crt", false)]
+    [InlineData("CN=company *.company.example", "Cluster:TrustedCaPath=members.crt", false)]
+    [InlineData("CN=localhost +ca", "Cluster:TrustedCaPath=members.crt", true)]
+    public async Task Members_ThatListTheOldAndTheRenewedSharedCertificate_WorkTogether(string shape, string settings, bool isSelfSigned)
     {
         var issuer = isSelfSigned ? null : _cluster.Root;
         var (old, renewed) = (Issue(shape, issuer), Issue(shape, issuer));
+        _cluster.Trust(old, renewed);
+        File.Copy(_cluster.Folder.File("ca.crt"), _cluster.Folder.File("members.crt"));
         _cluster.Trust(issuer ?? old, issuer ?? renewed);
         await _cluster.StartAsync("a", old, settings);
         await _cluster.StartAsync("b", renewed, settings);
 
         await _cluster.CallWorkerAsync();
         await CertifiedCluster.DrainAsync(_cluster.Call(() => renewed), "b");
+        var other = Issue(shape, issuer);
+        await Assert.ThrowsAsync<RpcFaultException>(() => CertifiedCluster.DrainAsync(_cluster.Call(() => other), "a"));
     }
 
     [Fact]
@@ -78,12 +84,13 @@ public sealed class CallerCertificateTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Member_WithOnlySomeNamesInCommon_IsAdmittedWithAWarning()
+    public async Task Member_SelfSignedAndTrustingOthers_DoesNotStart()
     {
-        await _cluster.StartAsync("a", Issue("CN=a a.company.example orders", _cluster.Root));
-        await _cluster.JoinAsync(Issue("CN=b b.company.example orders", _cluster.Root));
+        var (shared, caller) = (Issue("CN=localhost +ca", issuer: null), Issue("CN=localhost +ca", issuer: null));
+        _cluster.Trust(shared, caller);
 
-        await Eventually.True(() => _cluster.Log.Has(2030), "it's admitted");
-        Assert.Contains(_cluster.Log.Entries, static e => e.Id.Id == 2031 && e.Text.Contains("Cluster:TargetHost", StringComparison.Ordinal));
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => _cluster.StartAsync("a", shared));
+
+        Assert.Contains("Cluster:TrustedCaPath to a file with the members' certificates", e.Message, StringComparison.Ordinal);
     }
 }

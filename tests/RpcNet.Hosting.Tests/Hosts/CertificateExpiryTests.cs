@@ -9,6 +9,7 @@ namespace RpcNet.Hosting.Tests.Hosts;
 public sealed class CertificateExpiryTests : IAsyncDisposable
 {
     private const string Member = "CN=orders orders";
+    private const string Stated = "Cluster:TargetHost=orders";
     private const string Operator = "CN=alice spiffe://rpcnet/operator/alice +client";
 
     private readonly CertifiedCluster _cluster = new();
@@ -22,7 +23,7 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
     [InlineData(Member)]
     public async Task Drain_RightAfterTheCertificateExpired_IsRefused(string shape)
     {
-        await _cluster.StartAsync("a", Issue(Member, _cluster.Root));
+        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), Stated);
         var identity = Issue(shape, _cluster.Root, until: 10);
         var channel = _cluster.Call(() => identity);
         await CertifiedCluster.DrainAsync(channel, "a");
@@ -44,7 +45,7 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         var (web, alice) = (Issue("CN=web web", intermediate, until: leafDays), Issue(Operator, intermediate, until: leafDays));
         _cluster.Trust(_cluster.Root, root);
         WriteList(Identities.RevocationList(root.Certificate));
-        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), "RevocationListPath=ca.crl");
+        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), Stated);
         var gossip = await _cluster.JoinAsync(Issue(Member, intermediate, until: leafDays));
         var greeter = _cluster.Call(() => web).CreateClient<IGreeter>();
         var call = greeter.GreetAsync("you", Token).AsTask();
@@ -71,8 +72,8 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
     public async Task Members_ThatRenewedInTime_LoseNothingWhenTheOldCertificateExpires()
     {
         var (old, renewed) = (Issue(Member, _cluster.Root, until: 20), Issue(Member, _cluster.Root));
-        await _cluster.StartAsync("a", old);
-        await _cluster.StartAsync("b", old);
+        await _cluster.StartAsync("a", old, Stated);
+        await _cluster.StartAsync("b", old, Stated);
         await _cluster.CallWorkerAsync();
         _cluster.Write("a", renewed);
         _cluster.Write("b", renewed);
@@ -101,7 +102,7 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         var alice = Issue(Operator, old);
         _cluster.Trust(_cluster.Root, old);
         _cluster.Write("old", old);
-        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), otherUse);
+        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), $"{Stated} {otherUse}");
         var gossip = await _cluster.JoinAsync(Issue(Member, old));
         var channel = _cluster.Call(() => alice);
         var call = channel.CreateClient<IGreeter>().GreetAsync("you", Token).AsTask();

@@ -64,26 +64,9 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
     [Theory]
     [InlineData("Ngtcp2")]
     [InlineData("SystemNetQuic")]
-    public async Task Members_EachWithItsHostsNameAlone_AreToldWhyTheyDoNotMeet(string engine)
-    {
-        var authority = CompanyAuthority.Create();
-        authority.Issue(_folder.File("a"), "a.company.test");
-        authority.Issue(_folder.File("b"), "b.company.test");
-        var first = await StartAsync(engine, "caller", "pem", seed: null, Files("a"));
-        await StartAsync(engine, "worker", "pem", AddressOf(first), Files("b"));
-        await Eventually.True(() => _log.Has(3030), "the refusal is logged");
-        var reason = _log.Entries.First(static e => e.Id.Id == 3030).Text;
-        Assert.Contains("the certificate 'CN=a.company.test' has no DNS name in common with this node's (b.company.test)", reason);
-        Assert.Contains("set RpcNet:Certificates:Cluster:TargetHost", reason);
-        Assert.Single(first.Services.GetRequiredService<IClusterMembership>().Members);
-    }
-
-    [Theory]
-    [InlineData("Ngtcp2")]
-    [InlineData("SystemNetQuic")]
     public async Task Client_OutsideTheCluster_CallsTheWorkersThatADirectorNames(string engine)
     {
-        CompanyAuthority.Create().Issue(_folder.Path, "localhost");
+        CompanyAuthority.Create().Issue(_folder.Path, "localhost", "orders");
         var director = await StartAsync(engine, "director", "pem", seed: null);
         await StartAsync(engine, "worker", "pem", AddressOf(director));
         var port = director.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
@@ -129,7 +112,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
     public async Task HostedService_ThatGetsAClient_StartsWithoutWarnings()
     {
         // Hosted services, and with them their clients, are made before the host reads its certificates.
-        CompanyAuthority.Create().Issue(_folder.Path, "localhost");
+        CompanyAuthority.Create().Issue(_folder.Path, "localhost", "orders");
         var director = await StartAsync("Ngtcp2", "director", "pem", seed: null);
         await StartAsync("Ngtcp2", "worker", "pem", AddressOf(director));
         var port = director.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
@@ -168,6 +151,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
             new("RpcNet:Listen:Address", "127.0.0.1:0"),
             new("RpcNet:Transport:Engine", engine),
             new("RpcNet:Certificates:TrustedCaPath", "ca.crt"),
+            new("RpcNet:Certificates:Cluster:TargetHost", settings.Any(static s => s.Key.Contains(":Cluster:", StringComparison.Ordinal)) ? null : "orders"),
             .. form == "pfx"
                 ? [new("RpcNet:Certificates:Path", "id.pfx"), new("RpcNet:Certificates:Password", "pw")]
                 : new KeyValuePair<string, string?>[] { new("RpcNet:Certificates:Path", "tls.crt"), new("RpcNet:Certificates:KeyPath", "tls.key") },
