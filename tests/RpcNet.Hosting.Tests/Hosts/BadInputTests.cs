@@ -132,6 +132,7 @@ public sealed class BadInputTests : IDisposable
             new("RpcNet:Certificates:Path", "cert.pem"),
             new("RpcNet:Certificates:KeyPath", "key.pem"),
             new("RpcNet:Certificates:TrustedCaPath", "ca.pem"),
+            new("RpcNet:Certificates:Cluster:TargetHost", "localhost"),
             new("RpcNet:Clients:IGreeter:Target", "127.0.0.1:1"),
         ]);
         builder.Configuration.AddInMemoryCollection(Fill(settings).Split(' ')
