@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.FileProviders;
 
@@ -9,7 +10,7 @@ namespace RpcNet.Hosting.Reload;
 /// <param name="ListFiles">Returns the files that the source would read now.</param>
 internal sealed record ReloadingSource(IConfigurationProvider Provider, string Name, Func<IEnumerable<IFileInfo>> ListFiles)
 {
-    // The package is optional, so its public types are found by name.
+    // The package is optional, so its types are found by name.
     private const string KeyPerFile = "Microsoft.Extensions.Configuration.KeyPerFile";
 
     /// <summary>Includes chained configurations. It finds nothing in a section, which doesn't reveal its root.</summary>
@@ -31,33 +32,27 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
             {
                 found.Add(new ReloadingSource(provider, path, () => [files.GetFileInfo(path)]));
             }
-        }
-
-        // A key-per-file provider doesn't reveal its source, but a manager lists both in the same order.
-        if (root is ConfigurationManager manager)
-        {
-            foreach (var (source, provider) in manager.Sources.Zip(root.Providers))
+            else if (FindReloadingFolder(provider) is { } folder)
             {
-                if (FindReloadingFolder(source) is { } folder)
-                {
-                    found.Add(new ReloadingSource(provider, "A folder of AddKeyPerFile", () => folder.GetDirectoryContents("/")));
-                }
+                found.Add(new ReloadingSource(provider, "A folder of AddKeyPerFile", () => folder.GetDirectoryContents("/")));
             }
         }
 
         return found;
     }
 
-    private static IFileProvider? FindReloadingFolder(IConfigurationSource source)
+    private static IFileProvider? FindReloadingFolder(IConfigurationProvider provider)
     {
-        if (source.GetType().FullName != $"{KeyPerFile}.KeyPerFileConfigurationSource")
+        if (provider.GetType().FullName != $"{KeyPerFile}.KeyPerFileConfigurationProvider")
         {
             return null;
         }
 
         // With a constant name, the trimmer keeps the properties.
+        var source = Type.GetType($"{KeyPerFile}.KeyPerFileConfigurationProvider, {KeyPerFile}")
+            ?.GetProperty("Source", BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)?.GetValue(provider);
         var type = Type.GetType($"{KeyPerFile}.KeyPerFileConfigurationSource, {KeyPerFile}");
-        if (type is null || type.GetProperty("ReloadOnChange")?.GetValue(source) is not true)
+        if (source is null || type?.GetProperty("ReloadOnChange")?.GetValue(source) is not true)
         {
             return null;
         }

@@ -68,6 +68,20 @@ public sealed class ConfigMapTests : IDisposable
         }
     }
 
+    /// <summary>Host.CreateDefaultBuilder makes such a configuration, which doesn't list its sources.</summary>
+    [Fact]
+    public async Task KeyPerFile_OfABuiltConfiguration_Applies()
+    {
+        var keys = new ConfigMapMount(_folder.File("keys"), "RpcNet__Server__MaxConcurrentCalls");
+        keys.Swap("1");
+        using var built = (ConfigurationRoot)new ConfigurationBuilder().AddKeyPerFile(keys.Folder, optional: false, reloadOnChange: true).Build();
+        await using var host = await StartAsync(builder => builder.Configuration.AddConfiguration(built));
+
+        keys.Swap("2");
+
+        await PassTimeAsync(() => LimitOf(host) == 2);
+    }
+
     [Theory]
     [InlineData("{ broken")]
     [InlineData(null)]
