@@ -111,8 +111,8 @@ internal sealed class ServerConnection : IAsyncDisposable
             ApplicationName = DevelopmentAdvice.ToolName,
             EnvironmentName = isDevelopment ? Environments.Development : Environments.Production,
 
-            // Without a folder, a host outside Development looks for one here, which the caller has decided about.
-            ContentRootPath = settings.Certificates ?? Path.GetTempPath(),
+            // Without a folder, a host outside Development looks for one here, so it must be a place that other users can't write.
+            ContentRootPath = settings.Certificates ?? AppContext.BaseDirectory,
         });
         builder.Configuration.AddInMemoryCollection(isDevelopment ? DevelopmentSettings.Read() : CertificateSettings(settings));
         builder.Configuration.AddInMemoryCollection(isDevelopment ? [] : MembershipSettings.Read(settings.ServerName));
