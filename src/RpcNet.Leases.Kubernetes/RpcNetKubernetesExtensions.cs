@@ -16,7 +16,7 @@ public static class RpcNetKubernetesExtensions
     /// <remarks>
     /// It uses the container's <see cref="IKubernetes"/> if there's one, otherwise the pod's service account, and outside a pod the kubeconfig file.
     /// A registered client that builds its own requests must replace unresponsive connections itself.
-    /// See docs/run-a-cluster/singletons.md.
+    /// A test host keeps its leases in memory instead. See docs/run-a-cluster/singletons.md.
     /// </remarks>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
     /// <param name="namespaceName">The namespace of the objects. Null takes that of the pod or of the kubeconfig's context, or else "default".</param>
@@ -26,7 +26,10 @@ public static class RpcNetKubernetesExtensions
     public static IRpcNetBuilder AddKubernetesLeases(this IRpcNetBuilder builder, string? namespaceName = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(services => Create(services, namespaceName)));
+
+        // A host that a test or a tool runs has a store in memory under this key.
+        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(services =>
+            services.GetKeyedService<ILeaseStore>(typeof(IRpcNetBuilder)) ?? Create(services, namespaceName)));
         return builder;
     }
 

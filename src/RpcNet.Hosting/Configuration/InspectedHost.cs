@@ -2,6 +2,8 @@ using System.Net;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using RpcNet.Cluster;
+using RpcNet.Cluster.Leases;
 using RpcNet.Input;
 
 namespace RpcNet.Hosting.Configuration;
@@ -30,6 +32,7 @@ internal sealed class InspectedHost(IServiceProvider services) :
     {
         services.AddSingleton<IPostConfigureOptions<RpcNetOptions>, InspectedHost>();
         services.AddSingleton<IPostConfigureOptions<RpcClientOptions>, InspectedHost>();
+        services.AddKeyedSingleton<ILeaseStore>(typeof(IRpcNetBuilder), new InMemoryLeaseStore());
     }
 
     /// <summary>Before a deployment, these settings may be missing or have placeholders.</summary>

@@ -103,6 +103,7 @@ public sealed class RpcTestNode
 
     private void AddServices(IServiceCollection services)
     {
+        TestLeases.Add(services, _ => _cluster.Network);
         _options.ConfigureServices?.Invoke(services);
         services.AddSingleton(_ => new LogFlush(_cluster.Tracker));
     }

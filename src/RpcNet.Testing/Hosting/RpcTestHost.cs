@@ -95,6 +95,7 @@ public sealed class RpcTestHost : IAsyncDisposable
                     services.AddSingleton<IHostedService>(static p => new Introduction(p, isStartedElsewhere: false));
                 }
 
+                TestLeases.Add(services, _ => network);
                 options.ConfigureServices?.Invoke(services);
             },
             options.IsStandIn);
@@ -124,7 +125,7 @@ public sealed class RpcTestHost : IAsyncDisposable
     /// Puts a host that something else builds, such as WebApplicationFactory, on this host's network. If both are members, it also joins
     /// this host's cluster. Its start waits until the other hosts can call it.
     /// </summary>
-    /// <remarks>Replaces the other host's transport, certificates, clock, listen address, seeds and cluster name.</remarks>
+    /// <remarks>Replaces the other host's transport, certificates, clock, listen address, seeds, cluster name and real lease store.</remarks>
     /// <example><code>factory.WithWebHostBuilder(web => web.ConfigureServices(worker.Join))</code></example>
     /// <param name="services">The other host's services.</param>
     /// <exception cref="InvalidOperationException">This host is a member that has stopped.</exception>
@@ -139,6 +140,7 @@ public sealed class RpcTestHost : IAsyncDisposable
         services.AddSingleton<IHostedService>(static p => new Introduction(p, isStartedElsewhere: true));
         var transport = Network.CreateTransport($"host-{Guid.NewGuid():N}");
         TestHosting.UseInMemory(services, transport, _time);
+        TestLeases.Add(services, _ => Network);
         services.PostConfigure<RpcNetOptions>(options =>
         {
             options.Listen.Address = $"{transport.Address}:{TestHosting.Port}";

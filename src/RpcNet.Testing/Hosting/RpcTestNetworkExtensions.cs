@@ -8,12 +8,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RpcTestNetworkExtensions
 {
     /// <summary>
-    /// Puts the host on an in-memory network of its own. It needs no port, certificate, seed or target, in any environment.
+    /// Puts the host on an in-memory network of its own. It needs no port, certificate, seed, target or quorum, in any environment.
     /// </summary>
     /// <remarks>
     /// Whatever its target, a client calls the stand-in for its contract. Without one, it calls the host's own service.
     /// You can call this method again to add stand-ins, which take precedence over earlier ones. RpcNet uses real time, and
-    /// the application keeps its own TimeProvider.
+    /// the application keeps its own TimeProvider. A store in memory replaces the application's lease store. To use another
+    /// store, register it after this call.
     /// </remarks>
     /// <example>
     /// <code>web.ConfigureServices(services => services.AddRpcTestNetwork(rpc => rpc.AddService&lt;IStock&gt;(fake)));</code>

@@ -21,11 +21,20 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
     /// <summary>The application's transport.</summary>
     public InMemoryTransport Transport { get; } = new InMemoryNetwork().CreateTransport("application");
 
+    /// <summary>False if RpcTestHost.Join has moved the host to another network, where its targets and its quorum count.</summary>
+    private bool HasHost => services.GetRequiredService<ITransport>() == Transport;
+
     public static void Add(IServiceCollection services, Action<IRpcNetBuilder>? standIns)
     {
         if (standIns is not null)
         {
             services.AddSingleton(new StandIns.Registration(standIns));
+        }
+
+        if (!services.Any(static d => d.ServiceType == typeof(TestNetwork)))
+        {
+            TestLeases.Add(services, static p => p.GetRequiredService<TestNetwork>().Transport.Network);
+            TestLeases.ReplaceOwnStore(services);
         }
 
         services.TryAddSingleton<TestNetwork>();
@@ -41,9 +50,8 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
             name: null,
             client =>
             {
-                // The contract chooses the server, so the target may be missing or a placeholder. RpcTestHost.Join may
-                // have moved the host to another network, where it counts.
-                if (p.GetRequiredService<ITransport>() == p.GetRequiredService<TestNetwork>().Transport)
+                // The contract chooses the server, so the target may be missing or a placeholder.
+                if (p.GetRequiredService<TestNetwork>().HasHost)
                 {
                     client.Target = StandIns.Missing;
                 }
@@ -89,6 +97,11 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         options.Cluster.AdvertiseAddress = null;
         options.Cluster.Seeds = [];
         options.Cluster.Quorum = QuorumRule.Majority;
+        if (HasHost)
+        {
+            options.Cluster.StaticQuorum = 1;
+        }
+
         options.Agent.Members = [StandIns.Missing];
         foreach (var server in options.Servers.Values)
         {

@@ -24,10 +24,11 @@ public sealed class InspectedHostTests : IDisposable
     [InlineData("Production", "${POD_IP}")]
     [InlineData("Development", "taken")]
     [TierData(Tier.Nightly, "Production", "0.0.0.0:16000")]
-    public async Task Build_GeneratesOpenApi_WithoutAPortOrACluster(string environment, string address)
+    public async Task Build_GeneratesOpenApi_WithoutAPortAClusterOrALeaseStore(string environment, string address)
     {
         using var taken = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         _variables["DOTNET_ENVIRONMENT"] = environment;
+        _variables["HasJob"] = "true";
         _variables["RpcNet__Certificates__Cluster__TargetHost"] = "shop.test";
         foreach (var key in new[] { "Listen__Address", "Cluster__Seeds__0", "Cluster__AdvertiseAddress", "Clients__ICatalog__Target" })
         {

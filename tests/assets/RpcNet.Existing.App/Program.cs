@@ -21,6 +21,10 @@ public sealed class Program
         builder.Services.AddRpcClient<IBasket>("cluster:role=basket");
         builder.Services.AddRpcClient<IWarmUp>("cluster:role=basket");
         builder.Services.AddRpcClient<ICatalog>();
+        if (builder.Configuration.GetValue<bool>("HasJob"))
+        {
+            builder.Services.AddRpcNet().AddClusterSingleton<Job>().AddPostgreSqlLeases(builder.Configuration.GetConnectionString("Leases"));
+        }
 
         var app = builder.Build();
         app.MapGet("/basket", static async (IBasket basket) => await basket.DescribeAsync());
@@ -43,5 +47,10 @@ public sealed class Program
         {
             return null;
         }
+    }
+
+    private sealed class Job : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
 }

@@ -77,7 +77,8 @@ public abstract class LeaseStoreConformance : StoreTestBase
     public async Task Job_OfAHostThatStops_MovesToTheOther_WithAHigherFencingNumber()
     {
         var (configure, fences) = (await PrepareAsync(), new List<long>());
-        void Configure(HostApplicationBuilder builder) => configure(builder.Services.AddSingleton(fences).AddRpcNet().AddClusterSingleton<Job>());
+        void Configure(HostApplicationBuilder builder) =>
+            builder.Services.AddSingleton(fences).AddSingleton(Open(configure)).AddRpcNet().AddClusterSingleton<Job>();
         await using var first = await RpcTestHost.StartAsync(Configure, cancellationToken: Token);
         await Eventually.True(() => fences.Count == 1, "The job didn't start.");
         await using var second = await RpcTestHost.StartAsync(Configure, new() { Join = first }, Token);

@@ -25,8 +25,8 @@ public sealed class PostgreSqlTests(PostgreSqlServer server) : LeaseStoreConform
     [Fact]
     public void Database_NotNamed_IsAnErrorAtTheStart()
     {
-        Assert.ThrowsAny<ArgumentException>(() => Open(static rpc => rpc.AddPostgreSqlLeases(null)));
-        Assert.ThrowsAny<ArgumentException>(() => Open(static rpc => rpc.AddPostgreSqlLeases("Hots=localhost")));
+        Assert.Throws<RpcNetStartupException>(() => Open(static rpc => rpc.AddPostgreSqlLeases(null)));
+        Assert.Throws<RpcNetStartupException>(() => Open(static rpc => rpc.AddPostgreSqlLeases("Hots=localhost")));
         Assert.Throws<RpcNetStartupException>(() => Open(static rpc => rpc.AddPostgreSqlLeases()));
     }
 

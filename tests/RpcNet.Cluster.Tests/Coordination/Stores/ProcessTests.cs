@@ -71,6 +71,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
                 $"--RpcNet:Transport:Engine={engine}",
                 $"--RpcNet:Listen:Address=127.0.0.1:{ports[i]}",
                 $"--RpcNet:Cluster:Seeds={string.Join(',', ports.Select(static p => $"127.0.0.1:{p}"))}",
+                "--RpcNet:Cluster:StaticQuorum=2",
                 $"--Data={PostgreSqlServer.ConnectTo(server.Address, database)}",
                 .. store == "quorum" ? [] : new[] { $"--Leases={PostgreSqlServer.ConnectTo(proxies[i].EndPoint, database)}" },
             ]);

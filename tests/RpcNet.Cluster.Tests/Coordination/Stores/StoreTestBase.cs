@@ -44,11 +44,11 @@ public abstract class StoreTestBase : IDisposable
     }
 
     /// <summary>Runs two hosts with default settings through an accident, until one holds the lease steadily.</summary>
-    protected static async Task SurviveAsync(Action<IRpcNetBuilder> configure, Func<Task> accident)
+    protected async Task SurviveAsync(Action<IRpcNetBuilder> configure, Func<Task> accident)
     {
         var leases = new ConcurrentQueue<ClusterLease>();
         void Configure(HostApplicationBuilder builder) =>
-            configure(builder.Services.AddSingleton(leases).AddRpcNet().AddClusterSingleton<Holder>());
+            builder.Services.AddSingleton(leases).AddSingleton(Open(configure)).AddRpcNet().AddClusterSingleton<Holder>();
         await using var first = await RpcTestHost.StartAsync(Configure, cancellationToken: Token);
         await using var second = await RpcTestHost.StartAsync(Configure, new() { Join = first }, Token);
         await Eventually.True(() => !leases.IsEmpty, "The job didn't start.");
@@ -69,6 +69,7 @@ public abstract class StoreTestBase : IDisposable
         }
     }
 
+    /// <summary>Opens the real store. In a test host, the same registration would give a store in memory.</summary>
     protected ILeaseStore Open(Action<IRpcNetBuilder> configure)
     {
         var services = new ServiceCollection();
