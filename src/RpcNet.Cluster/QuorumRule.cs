@@ -15,6 +15,6 @@ public enum QuorumRule
     /// </summary>
     Static = 1,
 
-    /// <summary>Every side.</summary>
+    /// <summary>Every side. A singleton still needs <see cref="ClusterOptions.StaticQuorum"/> or a lease store.</summary>
     None = 2,
 }

@@ -57,7 +57,7 @@ internal sealed partial class CacheBypass(IClusterTopic<CacheNotice> topic, Fusi
         }
 
         var notice = new CacheNotice(_subscription.ChannelName!, _subscription.CacheInstanceId!, message.Action, key, message.Timestamp);
-        return topic.PublishAsync(notice, CancellationToken.None);
+        return topic.PostAsync(notice);
     }
 
     public ICacheEntry CreateEntry(object key)

@@ -63,7 +63,7 @@ internal sealed partial class ClusterBackplane(
         await _receiving.ConfigureAwait(false);
     }
 
-    /// <summary>A topic never makes its publisher wait.</summary>
+    /// <summary>Publishing a notice never waits.</summary>
     public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
         PublishAsync(message, options, token).AsTask().GetAwaiter().GetResult();
 
@@ -123,7 +123,7 @@ internal sealed partial class ClusterBackplane(
     {
         var source = (isRepair ? RepairSource : "") + _subscription.CacheInstanceId;
         var notice = new CacheNotice(_subscription.ChannelName!, source, action, key, stamp);
-        await topic.PublishAsync(notice, CancellationToken.None).ConfigureAwait(false);
+        await topic.PostAsync(notice).ConfigureAwait(false);
     }
 
     private void ApplyLocally(string source, string key, BackplaneMessageAction action, long stamp) =>

@@ -17,6 +17,9 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
     public Task Job_WithTheQuorum_MovesBetweenTheVersions() => MoveThereAndBackAsync(Job, []);
 
     [Fact]
+    public Task Job_WithANumberThatOnlyTheNewMemberHas_MovesBetweenTheVersions() => MoveThereAndBackAsync(Job, [], "Cluster:StaticQuorum=2");
+
+    [Fact]
     public async Task Job_InATableThatTheReleaseCreated_MovesBetweenTheVersions()
     {
         var database = await postgres.CreateDatabaseAsync();
@@ -65,12 +68,12 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
         Assert.True(long.Parse(next) > long.Parse(fence), $"The fencing number {next} follows {fence}.");
     }
 
-    private async Task MoveThereAndBackAsync(string job, Dictionary<string, string> variables)
+    private async Task MoveThereAndBackAsync(string job, Dictionary<string, string> variables, params string[] added)
     {
         variables["MEMBER_JOB"] = job;
         var folder = versions.Rebuilt.CreateFolder();
         using var old = new Member((await versions.GetReleaseAsync()).Released, folder, [], variables);
-        string[] settings = [$"Cluster:Seeds:0={await old.AskAsync("address")}", "Cluster:Tags:draining=true"];
+        string[] settings = [$"Cluster:Seeds:0={await old.AskAsync("address")}", "Cluster:Tags:draining=true", .. added];
         using var current = new Member(versions.Rebuilt, folder, settings, variables);
         await current.WaitAsync("members", "2");
         await old.WaitAsync("members", "2");

@@ -198,6 +198,14 @@ internal sealed class ClusterNode : IClusterMembership, IAsyncDisposable
 
     internal TimeSpan MeetingTime => _settings.MeetingTime;
 
+    internal bool HasSeeds => _options.Seeds.Count > 0;
+
+    /// <inheritdoc cref="SeedList.Joined"/>
+    internal Task Joined => _seeds.Joined;
+
+    /// <inheritdoc cref="MembershipView.Met"/>
+    internal Task<long> Met => _view.Met;
+
     /// <summary>What dials members and what reads their connections, for the streams of topics and leases.</summary>
     internal (GossipConnections Dialer, GossipReceiver Receiver) Connections => (_connections, _receiver);
 
@@ -459,8 +467,12 @@ internal sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         return ChangeTags(static tags => tags, CancellationToken.None);
     }
 
-    /// <inheritdoc cref="MembershipView.CountLeaves"/>
-    internal int CountLeaves(TimeSpan within) => _view.CountLeaves(within);
+    /// <summary>Returns the ids of all members that haven't left or been removed. One that fails at this moment is among them.</summary>
+    internal List<NodeId> ListLiveAndFailed() => _loop.Read(static (machine, _) => machine.Table.Live.Concat(machine.Table.Dead)
+        .Where(static e => e.State != MemberState.Left)
+        .Select(static e => e.Id)
+        .Append(machine.Local.Id)
+        .ToList()) ?? [];
 
     /// <summary>Tells the members whether this node runs a singleton.</summary>
     internal ValueTask SetSingletonAsync(string name, bool isRunning) => ChangeTags(

@@ -63,16 +63,17 @@ public sealed class ClusterOptions
     /// Which side of a partition has the quorum (<see cref="IClusterMembership.HasQuorum"/>). Set it when the application acts only with a quorum
     /// and the majority isn't the right measure.
     /// </summary>
-    /// <value>Majority (default), Static or None.</value>
+    /// <value>Majority (default), Static or None. Static needs StaticQuorum.</value>
     [KnownValue]
     public QuorumRule Quorum { get; set; } = QuorumRule.Majority;
 
     /// <summary>
-    /// The number of nodes that make a quorum when Quorum is Static. Set it to more than half of the most nodes that ever run.
+    /// How many members must agree before a singleton runs, and how many make a quorum when Quorum is Static. Set it to more than half of
+    /// the most members that ever run together. Outside Development, a singleton needs this number or a lease store.
     /// </summary>
-    /// <value>1 … 1,000,000; default 1.</value>
+    /// <value>1 … 1,000,000. Default null: not stated.</value>
     [AllowedRange(1, 1_000_000)]
-    public int StaticQuorum { get; set; } = 1;
+    public int? StaticQuorum { get; set; }
 
     /// <summary>
     /// Keeps the singletons of clusters apart that share a database or a Kubernetes namespace. It renames the leases, so stop or drain all
@@ -125,7 +126,7 @@ public sealed class ClusterOptions
         settings.ClusterName = ClusterName ?? DefaultClusterName;
         settings.DeadMemberRetention = DeadMemberRetention;
         settings.Partition.Quorum = Quorum;
-        settings.Partition.StaticQuorum = StaticQuorum;
+        settings.Partition.StaticQuorum = StaticQuorum ?? 1;
         AdjustProtocol?.Invoke(settings);
         return settings;
     }

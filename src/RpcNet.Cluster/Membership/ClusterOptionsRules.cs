@@ -19,6 +19,9 @@ internal sealed class ClusterOptionsRules
             o.NodeId is null || NodeId.TryParse(o.NodeId, null, out _), "NodeId", o.NodeId,
             $"must be 1 to {NodeId.MaxLength} printable ASCII characters without spaces");
         rules.Require(o.LeasePrefix is null || SharedName.IsValid(o.LeasePrefix), "LeasePrefix", o.LeasePrefix, SharedName.Rule);
+        rules.Require(
+            o is not { Quorum: QuorumRule.Static, StaticQuorum: null }, "StaticQuorum", "",
+            "must be set when Quorum is Static, to more than half of the most members that ever run together");
         for (var i = 0; i < o.Seeds.Count; i++)
         {
             rules.Require(AddressText.Read(o.Seeds[i] ?? ""), $"Seeds:{i}", o.Seeds[i]);

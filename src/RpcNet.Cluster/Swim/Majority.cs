@@ -9,9 +9,6 @@ namespace RpcNet.Cluster.Swim;
 internal sealed class Majority(
     LocalNode node, Acceptance acceptance, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
 {
-    /// <summary>Whether a majority is what gives the quorum.</summary>
-    public bool IsTheRule => node.Settings.Partition.Quorum == QuorumRule.Majority;
-
     public bool IsReached(TimeSpan now)
     {
         var count = Count(now);
@@ -22,28 +19,20 @@ internal sealed class Majority(
     }
 
     /// <summary>Whether these live members would be a majority if they were one side of a partition.</summary>
-    /// <param name="side">The members.</param>
-    /// <param name="further">How many count against them besides the present members.</param>
-    public bool IsFormedBy(IReadOnlySet<NodeId> side, int further)
+    public bool IsFormedBy(IReadOnlySet<NodeId> side)
     {
-        var settings = node.Settings.Partition;
-        if (!IsTheRule)
-        {
-            return settings.Quorum == QuorumRule.None || side.Count >= settings.StaticQuorum;
-        }
-
         var counted = node.Members.LiveRecords().Select(static r => r.Id)
             .Union([node.Id, .. node.Members.Dead.Where(static e => e.State == MemberState.Failed).Select(static e => e.Id)])
             .Where(id => side.Contains(id)
                 ? (id == node.Id ? node.IsAccepted : acceptance.IsAccepted(id)) && votes[id].Counts(isReached: true)
                 : CountsWhenLost(id))
             .ToList();
-        return counted.Count + further == 0 ? node.IsAccepted : IsMoreThanHalf(side, counted, further);
+        return IsMoreThanHalf(side, counted);
     }
 
     /// <summary>Of two equal halves, the one with the lowest id is more than half.</summary>
-    public static bool IsMoreThanHalf(IReadOnlySet<NodeId> side, IReadOnlyCollection<NodeId> all, int further) =>
-        2 * all.Count(side.Contains) is var twice && (twice > all.Count + further || (further == 0 && twice == all.Count && twice > 0 && side.Contains(all.Min())));
+    public static bool IsMoreThanHalf(IReadOnlySet<NodeId> side, IReadOnlyCollection<NodeId> all) =>
+        2 * all.Count(side.Contains) is var twice && (twice > all.Count || (twice == all.Count && twice > 0 && side.Contains(all.Min())));
 
     /// <summary>The failed members that count.</summary>
     public IEnumerable<MemberEntry> FindMissing() =>

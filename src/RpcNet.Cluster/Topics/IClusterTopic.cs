@@ -9,13 +9,14 @@ public interface IClusterTopic<T>
     /// <summary>Sends a message to all subscribers, including those of this member. It doesn't wait for any of them.</summary>
     /// <remarks>
     /// The member keeps the messages of at least the last minute, up to 16 MiB, and sends them again after a partition. A stopping
-    /// member waits up to 2 s until its subscribers have all messages. A member that has published runs for at least 3 s, so that
-    /// subscribers can connect.
+    /// member waits up to 2 s until its subscribers have all messages. A member that has published stays for at least 3 s after it
+    /// joined, so that subscribers can connect. If the member hasn't joined its cluster yet, this method waits until it has.
     /// </remarks>
     /// <exception cref="ArgumentException">The message is null, or takes more than 1 MiB.</exception>
     /// <exception cref="RpcSerializationException">The message can't be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The member has left the cluster.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled. The message isn't sent.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled. If that happened during the wait, the message can still arrive.</exception>
+    /// <exception cref="TimeoutException">No seed has answered for 30 s. The message can still arrive if the member joins later.</exception>
     ValueTask PublishAsync(T message, CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -22,7 +22,10 @@ public static class RpcNetCoordinationExtensions
     /// Runs a hosted service on one of the members that make this call, for as long as that member holds a lease. Each run has a new instance and
     /// scope, and can inject its <see cref="ClusterLease"/>. The target <c>cluster:singleton=Name</c> reaches the holder.
     /// </summary>
-    /// <remarks>The cluster's quorum grants the lease, unless the container has an <see cref="ILeaseStore"/>. See docs/run-a-cluster/singletons.md.</remarks>
+    /// <remarks>
+    /// Outside Development, the host starts only with an <see cref="ILeaseStore"/> or <see cref="ClusterOptions.StaticQuorum"/>.
+    /// See docs/run-a-cluster/singletons.md.
+    /// </remarks>
     /// <typeparam name="TJob">The job, usually a <see cref="BackgroundService"/>. Don't also add it with AddHostedService.</typeparam>
     /// <param name="builder">The builder that AddRpcNet returned. This also calls AddCluster.</param>
     /// <param name="configure">Sets the name and the lease's duration.</param>
@@ -64,6 +67,7 @@ public static class RpcNetCoordinationExtensions
     /// <param name="builder">The builder that AddRpcNet returned. This also calls AddCluster.</param>
     /// <param name="name">
     /// The topic's name on the wire: 1 … 63 ASCII letters, digits, dots, hyphens and underscores. Null takes the type's name without its namespace.
+    /// Messages of another type that gets the same name in this way arrive as gaps.
     /// </param>
     /// <returns>The builder.</returns>
     /// <exception cref="ArgumentException">The name is invalid or that of another type, or the type has another name already.</exception>
@@ -98,12 +102,14 @@ public static class RpcNetCoordinationExtensions
         services.AddSingleton(static p => new MemberLinks(p.GetRequiredService<ClusterNode>(), p.GetClock()));
         services.AddSingleton(static p => new LeaseVoters(p.GetRequiredService<MemberLinks>()));
         services.AddSingleton(static p => new TopicServer(
-            p.GetRequiredService<MemberLinks>(), p.GetServices<TopicRegistration>().Select(static t => new TopicName(t.Name, t.Origin))));
+            p.GetRequiredService<MemberLinks>(),
+            p.GetServices<TopicRegistration>().Select(static t => new TopicName(t.Name, t.Origin)),
+            p.GetRequiredService<ILoggerFactory>()));
         services.AddSingleton(p => p.GetServices<SingletonRegistration>().FirstOrDefault(job => services.Any(d => IsHosted(d, job.Type))) is { } twice
             ? throw new RpcNetStartupException($"{twice.Type} is a singleton of the cluster, but AddHostedService would also run it on every member. Remove that call.")
             : new HostedSingletons(
                 p,
-                p.GetRequiredService<RpcNetSettings>().Options.Cluster.LeasePrefix,
+                p.GetRequiredService<RpcNetSettings>().Options.Cluster,
                 static member => MemberConditions.IsDraining(member.Tags)));
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Leases;
@@ -15,36 +16,29 @@ internal sealed class HostedSingletons
     private Task _running = Task.CompletedTask;
 
     /// <param name="services">The application's services.</param>
-    /// <param name="prefix">See <see cref="ClusterOptions.LeasePrefix"/>.</param>
+    /// <param name="options">The member's options.</param>
     /// <param name="isDraining">Whether a member should hand its jobs over.</param>
-    public HostedSingletons(IServiceProvider services, string? prefix, Func<ClusterMember, bool> isDraining)
+    public HostedSingletons(IServiceProvider services, ClusterOptions options, Func<ClusterMember, bool> isDraining)
     {
         // Every member answers the others, also one without singletons.
         var voters = services.GetRequiredService<LeaseVoters>();
 
-        // A build must not take a real cluster's lease.
-        var jobs = InspectedHost.IsCurrent ? [] : services.GetServices<SingletonRegistration>().ToList();
-        if (jobs.Find(static job => job.Duration > QuorumLeaseStore.MaxDuration) is { } slow && services.GetService<ILeaseStore>() is null)
-        {
-            throw new RpcNetStartupException(
-                $"The LeaseDuration of the singleton {slow.Name} is {slow.Duration}, and the quorum grants at most {QuorumLeaseStore.MaxDuration}. Shorten it, or use another store.");
-        }
+        // A build must not run a job.
+        All = InspectedHost.IsCurrent ? [] : [.. services.GetServices<SingletonRegistration>().Select(Create)];
 
-        All =
-        [
-            .. jobs.Select(job => new Singleton(
-                new SingletonJob(
-                    job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining)
-                {
-                    Key = prefix is null || job.IsSharedByClusters ? job.Name : $"{prefix}/{job.Name}",
-                    Class = job.Origin,
-                    ReportsStrangers = !job.IsSharedByClusters && services.GetService<ILeaseStore>() is not null,
-                },
-                services.GetRequiredService<ClusterNode>(),
-                services.GetService<ILeaseStore>() ?? new QuorumLeaseStore(voters, job.Name, job.Duration),
-                services.GetClock(),
-                services.GetRequiredService<ILoggerFactory>())),
-        ];
+        Singleton Create(SingletonRegistration job)
+        {
+            var store = services.GetService<ILeaseStore>();
+            var run = new SingletonJob(
+                job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining)
+            {
+                Key = options.LeasePrefix is null || job.IsSharedByClusters ? job.Name : $"{options.LeasePrefix}/{job.Name}",
+                Class = job.Origin,
+                ReportsStrangers = !job.IsSharedByClusters && store is not null,
+            };
+            store ??= CreateQuorumStore(job, voters, options, services.GetRequiredService<IHostEnvironment>());
+            return new Singleton(run, voters.Links.Node, store, services.GetClock(), services.GetRequiredService<ILoggerFactory>());
+        }
     }
 
     public IReadOnlyList<Singleton> All { get; }
@@ -72,5 +66,32 @@ internal sealed class HostedSingletons
         await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _abandoning.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static QuorumLeaseStore CreateQuorumStore(
+        SingletonRegistration job, LeaseVoters voters, ClusterOptions options, IHostEnvironment environment)
+    {
+        if (job.Duration > QuorumLeaseStore.MaxDuration)
+        {
+            throw new RpcNetStartupException(
+                $"The LeaseDuration of the singleton {job.Name} is {job.Duration}, and the quorum grants at most "
+                + $"{QuorumLeaseStore.MaxDuration}. Shorten it, or use another store.");
+        }
+
+        if (options.StaticQuorum is { } number)
+        {
+            return new QuorumLeaseStore(voters, new StatedQuorum(voters.Links.Node, number), job.Name, job.Duration);
+        }
+
+        if (environment.IsDevelopment() && options.Quorum == QuorumRule.Majority)
+        {
+            return new QuorumLeaseStore(voters, new DevelopmentQuorum(voters.Links.Node), job.Name, job.Duration);
+        }
+
+        // Members keep nothing on disk, so they can't tell a new cluster from one that they have lost.
+        throw new RpcNetStartupException(
+            $"The singleton {job.Name} could run on two members at once, because it has no lease store and no stated quorum. "
+            + $"Set {ClusterOptions.SectionName}:StaticQuorum to more than half of the most members that ever run together, such as "
+            + "2 for three members, or 1 for a single process. Or call AddPostgreSqlLeases or AddKubernetesLeases.");
     }
 }

@@ -4,7 +4,7 @@ namespace RpcNet.Cluster.Tests.Leases;
 
 public sealed class LeasePromisesTests
 {
-    private readonly LeasePromises _promises = new(TimeSpan.FromSeconds(10));
+    private readonly LeasePromises _promises = new();
 
     [Fact]
     public void Lease_Promised_IsRefusedToOthersUntilItsDurationIsOver()

@@ -13,6 +13,8 @@ public static class AnnouncedChanges
         ["RpcNet:Transport:IoThreads: default was 1 and is 0"] = "IoThreads",
         ["RpcNet.Hosting.RpcNetConcurrencyLimitOptions.MaxWaiting = 1000"] = "MaxWaiting",
         ["RpcNet:Server:ConcurrencyLimits:*:MaxWaiting: default was 1000 and is absent"] = "MaxWaiting",
+        ["RpcNet.Cluster.ClusterOptions.StaticQuorum = 1"] = "StaticQuorum",
+        ["RpcNet:Cluster:StaticQuorum: default was 1 and is absent"] = "StaticQuorum",
         ["RpcNet:Clients:*:UseScopeContext is gone"] = "UseScopeContext",
     };
 

@@ -30,33 +30,30 @@ internal readonly record struct LeaseRequest(LeaseStep Step, string Name, LeaseR
 
 /// <param name="IsGranted">Whether the member has done what it was asked.</param>
 /// <param name="IsInformed">Whether it can't have forgotten a promise that still lasts, as a member that has just restarted can.</param>
-/// <param name="IsSettled">Whether it has been running long enough to have met the other members.</param>
 /// <param name="Record">Its promise that still lasts, if any, with the highest fencing number that it has seen.</param>
-internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, bool IsSettled, LeaseRecord Record)
+internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, LeaseRecord Record)
 {
-    /// <summary>How many members it has seen leave within the lease's duration.</summary>
-    public ushort Leaves { get; init; }
-
     /// <summary>The highest fencing number with which the job may have run, as far as the member knows.</summary>
     public long LastRun { get; init; }
 
-    /// <summary>Whether this stands for a live member that keeps no promises. It isn't on the wire.</summary>
-    public bool Abstains { get; init; }
+    public static LeaseAnswer Read(BinaryReader reader)
+    {
+        var isGranted = reader.ReadBoolean();
+        var isInformed = reader.ReadBoolean();
+        _ = reader.ReadBoolean();
+        var record = LeaseFields.Read(reader);
+        _ = reader.ReadUInt16();
+        return new LeaseAnswer(isGranted, isInformed, record) { LastRun = reader.ReadInt64() };
+    }
 
-    public static LeaseAnswer Read(BinaryReader reader) =>
-        new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader))
-        {
-            Leaves = reader.ReadUInt16(),
-            LastRun = reader.ReadInt64(),
-        };
-
+    /// <remarks>Only members of 0.6 use two of the fields: whether this member has met the others, and how many it saw leave.</remarks>
     public void Write(BinaryWriter writer)
     {
         writer.Write(IsGranted);
         writer.Write(IsInformed);
-        writer.Write(IsSettled);
+        writer.Write(IsInformed);
         LeaseFields.Write(writer, Record);
-        writer.Write(Leaves);
+        writer.Write((ushort)0);
         writer.Write(LastRun);
     }
 }

@@ -2,8 +2,7 @@ namespace RpcNet.Cluster.Leases;
 
 /// <summary>What a member has promised: each lease to one holder at a time, until it's released or its duration is over.</summary>
 /// <remarks>Has no clock and no I/O. Every member has one, whether or not it has singletons. May be called concurrently.</remarks>
-/// <param name="meetingTime">How long a member must run until it has met the others.</param>
-internal sealed class LeasePromises(TimeSpan meetingTime)
+internal sealed class LeasePromises
 {
     private const int MaxLeases = 4096;
 
@@ -14,15 +13,6 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
     private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<string, Promise> _promises = new(StringComparer.Ordinal);
-
-    /// <summary>Whether a holder has renewed or released the lease here. This member is then in the cluster in which the job runs.</summary>
-    public bool HasSeenHolder(string name)
-    {
-        lock (_promises)
-        {
-            return _promises.GetValueOrDefault(name)?.HasSeenHolder == true;
-        }
-    }
 
     /// <summary>Notes that the job may have run with a fencing number, which ends all leases with lower ones.</summary>
     public void NoteRun(string name, long fence)
@@ -76,7 +66,7 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
             var isInformed = promise.HasSeenHolder || uptime >= asked.Duration;
             var record = promise.Record with { FencingNumber = promise.HighestFence };
-            return new LeaseAnswer(isGranted, isInformed, uptime >= meetingTime, record) { LastRun = promise.LastRun };
+            return new LeaseAnswer(isGranted, isInformed, record) { LastRun = promise.LastRun };
         }
     }
 
@@ -94,6 +84,7 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
         public long HighestFence { get; private set; }
 
+        /// <summary>Whether a holder has renewed or released the lease here.</summary>
         public bool HasSeenHolder { get; private set; }
 
         public (string? Holder, long Fence) Released { get; private set; }

@@ -9,24 +9,19 @@ internal sealed class LeaseVoters
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Stands for a live member that keeps no promises, such as a node without a host.</summary>
-    private static readonly LeaseAnswer Abstention = new(IsGranted: true, IsInformed: true, IsSettled: false, default) { Abstains = true };
-
     public LeaseVoters(MemberLinks links)
     {
         Links = links;
-        Promises = new LeasePromises(links.Node.MeetingTime);
         links.Serve(LinkKind.Lease, (link, request, token) =>
             link.WriteFieldsAsync(Answer(LeaseRequest.Read(request)).Write, isLast: true, token).AsTask());
     }
 
     public MemberLinks Links { get; }
 
-    public LeasePromises Promises { get; }
+    public LeasePromises Promises { get; } = new();
 
     /// <summary>Returns the local member's answer.</summary>
-    public LeaseAnswer Answer(LeaseRequest request) =>
-        Promises.Answer(Links.Node.Uptime, request) with { Leaves = (ushort)Links.Node.CountLeaves(request.Record.Duration) };
+    public LeaseAnswer Answer(LeaseRequest request) => Promises.Answer(Links.Node.Uptime, request);
 
     /// <summary>Asks all members, and returns those that granted the request.</summary>
     /// <param name="patience">How long to wait for all answers.</param>
@@ -34,7 +29,7 @@ internal sealed class LeaseVoters
     public async Task<Answers> AskAllAsync(
         LeaseRequest request, TimeSpan patience, Func<Answers, bool> isEnough, CancellationToken cancellationToken)
     {
-        // The local member answers at once, so its own promises and its count of leaves are never missed.
+        // The local member answers at once, so its own promises are never missed.
         var asked = Links.Node.Members.ToDictionary(static m => m.Id, member => AskAsync(member, request, AnswerTimeout));
         Task all = Task.WhenAll(asked.Values);
         Links.Track(all);
@@ -69,7 +64,7 @@ internal sealed class LeaseVoters
             try
             {
                 using var fields = await link.ReadFieldsAsync(timeout.Token).ConfigureAwait(false);
-                var answer = fields is null ? Abstention : LeaseAnswer.Read(fields);
+                var answer = LeaseAnswer.Read(fields ?? throw new EndOfStreamException());
                 Promises.NoteRun(request.Name, answer.LastRun);
                 return answer;
             }

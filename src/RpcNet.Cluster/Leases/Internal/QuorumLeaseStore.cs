@@ -1,8 +1,10 @@
+using Answers = System.Collections.Generic.Dictionary<RpcNet.Cluster.NodeId, RpcNet.Cluster.Leases.LeaseAnswer>;
+
 namespace RpcNet.Cluster.Leases;
 
-/// <summary>The default store, for one lease: it's written when a majority of the members has promised it.</summary>
+/// <summary>The default store, for one lease: it's written when a quorum of the members has promised it.</summary>
 /// <remarks>One call at a time.</remarks>
-internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpan duration) : ILeaseStore
+internal sealed class QuorumLeaseStore(LeaseVoters voters, ILeaseQuorum quorum, string lease, TimeSpan duration) : ILeaseStore
 {
     /// <summary>A holder that is cut off must have stopped before the others can stop counting it.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(30);
@@ -18,7 +20,6 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
 
     private readonly ClusterNode _node = voters.Links.Node;
     private readonly TimeProvider _time = voters.Links.Time;
-    private readonly LeaseMajority _majority = new(voters.Links.Node, voters.Promises, lease);
     private readonly LeaseRequest _read = new(LeaseStep.Read, lease, new LeaseRecord { Duration = duration });
 
     /// <summary>Both clocks before the last write that a majority granted.</summary>
@@ -26,10 +27,8 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
 
     public async ValueTask<LeaseRecord> ReadAsync(string name, CancellationToken cancellationToken)
     {
-        if (!_majority.IsPossible)
-        {
-            throw _majority.Explain([]);
-        }
+        ThrowIfExcluded();
+        ThrowIfTooFew(_node.Members.Select(static m => m.Id));
 
         // The holder renews with all members, so waiting for a lease costs no messages.
         if (voters.Answer(_read).Record is { Holder: not null } promised)
@@ -45,12 +44,15 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
         var answers = await voters.AskAllAsync(_read, ShortWait, IsDecided, cancellationToken).ConfigureAwait(false);
         var records = answers.Values.Select(static a => a.Record).ToList();
         var held = records.Find(static r => r.Holder is not null);
-        return held.Holder is not null || _majority.MayTake(answers)
-            ? held with { FencingNumber = records.Max(static r => r.FencingNumber) }
-            : throw _majority.Explain(answers);
+        if (held.Holder is null && !MayTake(answers))
+        {
+            ThrowIfTooFew(answers.Keys);
+            throw new NoMajorityException("members have just started, so a lease that they promised before may still last", isExpected: true);
+        }
 
-        bool IsDecided(Dictionary<NodeId, LeaseAnswer> granted) =>
-            granted.Values.Any(static a => a.Record.Holder is not null) || _majority.MayTake(granted);
+        return held with { FencingNumber = records.Max(static r => r.FencingNumber) };
+
+        bool IsDecided(Answers granted) => granted.Values.Any(static a => a.Record.Holder is not null) || MayTake(granted);
     }
 
     public async ValueTask<bool> TryWriteAsync(string name, LeaseRecord current, LeaseRecord next, CancellationToken cancellationToken)
@@ -88,8 +90,8 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
         try
         {
             var request = new LeaseRequest(LeaseStep.Take, lease, record);
-            var granted = await voters.AskAllAsync(request, TimeSpan.Zero, _majority.MayTake, cancellationToken).ConfigureAwait(false);
-            isTaken = _majority.MayTake(granted) && !IsSuperseded(record);
+            var granted = await voters.AskAllAsync(request, TimeSpan.Zero, MayTake, cancellationToken).ConfigureAwait(false);
+            isTaken = MayTake(granted) && !IsSuperseded(record);
             voters.Promises.NoteRun(lease, isTaken ? record.FencingNumber : 0);
             return isTaken;
         }
@@ -111,7 +113,7 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
         }
 
         var request = new LeaseRequest(LeaseStep.Renew, lease, record);
-        var granted = await voters.AskAllAsync(request, ShortWait, g => IsSuperseded(record) || _majority.MayKeep(g), cancellationToken)
+        var granted = await voters.AskAllAsync(request, ShortWait, g => IsSuperseded(record) || AreEnough(g.Keys), cancellationToken)
             .ConfigureAwait(false);
 
         // One member that knows of a later run outweighs a majority: the others may have joined or restarted since.
@@ -120,11 +122,25 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
             throw new LeaseLostException("another member has held it since");
         }
 
-        if (!_majority.MayKeep(granted))
-        {
-            throw _majority.Explain(granted);
-        }
+        ThrowIfTooFew(granted.Keys);
+        ThrowIfExcluded();
+    }
 
+    /// <summary>A member that has just restarted may have forgotten a promise, so it doesn't count yet.</summary>
+    private bool MayTake(Answers granted) => AreEnough(granted.Where(static a => a.Value.IsInformed).Select(static a => a.Key));
+
+    private bool AreEnough(IEnumerable<NodeId> side) => quorum.FindShortfall(side.ToHashSet()) is null;
+
+    private void ThrowIfTooFew(IEnumerable<NodeId> side)
+    {
+        if (quorum.FindShortfall(side.ToHashSet()) is { } shortfall)
+        {
+            throw new NoMajorityException(shortfall, isExpected: _node.Uptime < _node.MeetingTime);
+        }
+    }
+
+    private void ThrowIfExcluded()
+    {
         if (_node.Exclusion is { } exclusion)
         {
             throw new NoMajorityException($"this member is excluded: {exclusion}");
@@ -153,10 +169,10 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
     {
         return HasWitnesses(await voters.AskAllAsync(_read, TimeSpan.Zero, HasWitnesses, cancellationToken).ConfigureAwait(false));
 
-        bool HasWitnesses(Dictionary<NodeId, LeaseAnswer> answers)
+        bool HasWitnesses(Answers answers)
         {
-            var witnesses = answers.Where(a => a.Value.Abstains || a.Value.Record.Holder == record.Holder).ToDictionary();
-            return _majority.MayKeep(witnesses) && witnesses.Count >= Math.Min(2, _node.Members.Length);
+            var witnesses = answers.Where(a => a.Value.Record.Holder == record.Holder).Select(static a => a.Key).ToList();
+            return AreEnough(witnesses) && witnesses.Count >= Math.Min(2, _node.Members.Length);
         }
     }
 }

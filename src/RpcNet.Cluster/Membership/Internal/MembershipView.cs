@@ -15,7 +15,6 @@ internal sealed class MembershipView : ISwimEffects
 {
     private const int MaxNamesLogged = 20;
     private const int MaxOverlooked = 256;
-    private const int MaxLeaves = 256;
 
     private readonly GossipConnections _connections;
     private readonly SeedList _seeds;
@@ -29,8 +28,8 @@ internal sealed class MembershipView : ISwimEffects
     private readonly HashSet<NodeIdentity> _overlooked = [];
     private readonly Dictionary<NodeId, (MemberRecord Record, MemberState State, ClusterMember Member)> _known = [];
     private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<long> _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterMember _local;
-    private volatile long[] _leaves = [];
     private ImmutableArray<ClusterMember>? _members;
     private bool _isChanged;
 
@@ -60,6 +59,9 @@ internal sealed class MembershipView : ISwimEffects
 
     /// <summary>Completes with the leave: whether other members have confirmed it.</summary>
     public Task<bool> Left => _left.Task;
+
+    /// <summary>Completes when the node first knows another member, with the timestamp.</summary>
+    public Task<long> Met => _met.Task;
 
     void ISwimEffects.Send(IPEndPoint to, SwimMessage message) => _connections.Send(to, SwimCodec.Encode(message));
 
@@ -108,12 +110,12 @@ internal sealed class MembershipView : ISwimEffects
                 var joined = MemberOf(e.Record!, MemberState.Alive);
                 ClusterLog.Joined(_logger, joined.Name, joined.Address);
                 CompareProfiles(e.Record!, joined.Name);
+                _met.TrySetResult(_time.GetTimestamp());
                 _events.Add(new NodeJoined(at, joined));
                 break;
             case SwimEventKind.Left:
                 var left = MemberOf(e.Record!, MemberState.Left);
                 ClusterLog.Left(_logger, left.Name);
-                _leaves = [.. _leaves.TakeLast(MaxLeaves - 1), _time.GetTimestamp()];
                 _events.Add(new NodeLeft(at, left));
                 break;
             case SwimEventKind.Failed:
@@ -191,9 +193,6 @@ internal sealed class MembershipView : ISwimEffects
                 break;
         }
     }
-
-    /// <summary>Returns how many members have left lately. May be called concurrently.</summary>
-    public int CountLeaves(TimeSpan within) => _leaves.Count(at => _time.GetElapsedTime(at) < within);
 
     /// <summary>Ends the wait for a leave that can no longer complete.</summary>
     public void CancelLeave() => _left.TrySetResult(false);

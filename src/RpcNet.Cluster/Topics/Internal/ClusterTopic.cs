@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
+using RpcNet.Cluster.Membership;
 using RpcNet.Diagnostics;
 using RpcNet.Serialization;
 
@@ -11,6 +12,9 @@ namespace RpcNet.Cluster.Topics;
 internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServer server, ILoggerFactory loggers) : IClusterTopic<T>
     where T : notnull
 {
+    /// <summary>Seeds are asked at least every 5 s, so this allows for a seed that restarts or starts late.</summary>
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
+
     private readonly TopicLog _log = server[name];
     private readonly RpcMarshaller<T> _marshaller = MessagePackRpcSerializer.ForTopic<T>();
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
@@ -56,7 +60,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
         }
 
         MembershipMetrics.Coordination.Published.Add(1, _tags);
-        return ValueTask.CompletedTask;
+        return server.HasJoined ? ValueTask.CompletedTask : new ValueTask(WaitForJoinAsync(cancellationToken));
     }
 
     public async IAsyncEnumerable<TopicItem<T>> SubscribeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -91,6 +95,26 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
 
             await stop.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>No other member knows of this one yet. If it stopped now, they would get neither the message nor a gap.</summary>
+    private async Task WaitForJoinAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var joined = links.Node.Joined.WaitAsync(JoinTimeout, links.Time, cancellationToken);
+            await EventHub.WaitAsync(joined, links.Node.Watchdog.EndOf(cancellationToken), cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException) when (links.Node.Loop.Machine is null)
+        {
+            throw new TimeoutException($"The message on the topic {name} has reached no other member. Start the host before you publish.");
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException(
+                $"The message on the topic {name} has reached no other member, because no seed in {ClusterOptions.SectionName}:Seeds "
+                + $"has answered for {JoinTimeout.TotalSeconds} s. It can still arrive if this member joins its cluster later.");
         }
     }
 

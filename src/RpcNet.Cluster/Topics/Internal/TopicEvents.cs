@@ -13,11 +13,15 @@ internal static partial class TopicEvents
         "A message of {Member} on the topic {Topic} can't be read, so the subscriber gets a gap: {Reason} ({Suppressed} similar messages suppressed)")]
     public static partial void Unreadable(ILogger logger, NodeId member, string topic, string reason, long suppressed);
 
-    [LoggerMessage(3102, LogLevel.Error, "Messages of {Member} are read as another type: {Reason}")]
+    [LoggerMessage(3102, LogLevel.Error, "Messages of {Member} aren't delivered, so the subscriber gets gaps: {Reason}")]
     public static partial void Clash(ILogger logger, string member, string reason);
 
     [LoggerMessage(3103, LogLevel.Warning,
         "A message on the topic {Topic} has null in {Property}, which is declared without '?', so subscribers with this type get a gap. "
         + "Give it a value, or declare it with '?' ({Suppressed} similar messages suppressed)")]
     public static partial void NullMember(ILogger logger, string topic, string property, long suppressed);
+
+    [LoggerMessage(3104, LogLevel.Warning,
+        "This member stops before it has joined its cluster, so no other member gets what it published on the topic {Topic}")]
+    public static partial void NeverJoined(ILogger logger, string topic);
 }

@@ -30,6 +30,7 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
     private int _process;
     private long _last;
     private bool _isLinked;
+    private bool _hasOtherType;
 
     /// <summary>Whether the subscriber has been out of touch with the member since the last link.</summary>
     public bool WasApart { get; set; }
@@ -136,7 +137,9 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
             return null;
         }
 
-        if (topic.FindClash(type) is { } clash)
+        var clash = topic.FindClash(type);
+        _hasOtherType = clash is not null;
+        if (clash is not null)
         {
             topic.Clashes[this] = clash;
             TopicEvents.Clash(logger, member.Name, clash);
@@ -165,6 +168,13 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
         }
 
         _last = number;
+        if (_hasOtherType)
+        {
+            // It may be the subscriber's type after a move to another namespace, so the subscriber must learn of the loss.
+            inbox.AddGap(member.Name, "its messages have another type with the same name");
+            return;
+        }
+
         inbox.Add(member.Id, frame.AsMemory(sizeof(long)));
     }
 

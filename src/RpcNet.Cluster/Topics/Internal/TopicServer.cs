@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Swim;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cluster.Topics;
 
@@ -15,6 +17,7 @@ internal sealed class TopicServer
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly MemberLinks _links;
+    private readonly ILogger _logger;
     private readonly Dictionary<string, TopicLog> _logs;
     private readonly HashSet<Task> _sending = [];
     private readonly CancellationTokenSource _ended = new();
@@ -23,9 +26,10 @@ internal sealed class TopicServer
     /// <summary>Tells a subscriber whether its position belongs to this process. A node's generation can change while it runs.</summary>
     private readonly int _process = RandomNumberGenerator.GetInt32(1, int.MaxValue);
 
-    public TopicServer(MemberLinks links, IEnumerable<TopicName> topics)
+    public TopicServer(MemberLinks links, IEnumerable<TopicName> topics, ILoggerFactory loggers)
     {
         _links = links;
+        _logger = SafeLogger.Create(loggers, TopicEvents.Category);
         Names = topics.ToDictionary(static name => name.Value, StringComparer.Ordinal);
         _logs = Names.Keys.ToDictionary(static name => name, static _ => new TopicLog(), StringComparer.Ordinal);
         _created = links.Time.GetTimestamp();
@@ -43,14 +47,23 @@ internal sealed class TopicServer
     /// <summary>What is wrong with a topic that this member reads; null if nothing is.</summary>
     public string? Problem => Names.Values.SelectMany(static name => name.Clashes.Values).Min(StringComparer.Ordinal);
 
+    /// <summary>Whether this member has found its cluster, or is the first of it.</summary>
+    public bool HasJoined => !_links.Node.HasSeeds || _links.Node.Joined.IsCompletedSuccessfully;
+
     public TopicLog this[string topic] => _logs[topic];
 
     /// <summary>Ends the topics, and waits for a short time until the subscribers have all messages.</summary>
     public async Task FlushAsync()
     {
-        if (ShortLives.DiscoveryTime - _links.Node.Uptime is { Ticks: > 0 } rest && _logs.Values.Any(static log => !log.IsEmpty))
+        var used = _logs.Where(static log => !log.Value.IsEmpty).Select(static log => log.Key).ToList();
+        if (used.Count > 0)
         {
-            await Task.Delay(rest, _links.Time).ConfigureAwait(false);
+            await WaitForSubscribersAsync().ConfigureAwait(false);
+        }
+
+        if (!HasJoined)
+        {
+            used.ForEach(topic => TopicEvents.NeverJoined(_logger, topic));
         }
 
         foreach (var log in _logs.Values)
@@ -66,6 +79,24 @@ internal sealed class TopicServer
         }
 
         await sent.WaitAsync(FlushTimeout, _links.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Gives the other members time to hear of this one and to connect.</summary>
+    private async Task WaitForSubscribersAsync()
+    {
+        // A seed that takes itself for the first member may have members that haven't asked it again yet.
+        var node = _links.Node;
+        if (node.HasSeeds && node.MeetingTime - node.Uptime is { Ticks: > 0 } search)
+        {
+            Task meeting = node.Met.WaitAsync(search, _links.Time);
+            await meeting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        var knownFor = node.Met.IsCompleted ? _links.Time.GetElapsedTime(await node.Met.ConfigureAwait(false)) : node.Uptime;
+        if (knownFor < ShortLives.DiscoveryTime)
+        {
+            await Task.Delay(ShortLives.DiscoveryTime - knownFor, _links.Time).ConfigureAwait(false);
+        }
     }
 
     private async Task ServeAsync(Link link, BinaryReader request, CancellationToken cancellationToken)

@@ -100,20 +100,37 @@ public sealed class ClashTests : IAsyncDisposable
         Assert.Contains("RpcNet:Cluster:LeasePrefix", e.Message);
     }
 
-    [Theory]
-    [InlineData(null, 1)]
-    [InlineData("Changed", 0)]
-    public async Task Topics_WithTheSameName_StillDeliver_AndAreReportedUnlessItWasChosen(string? name, int reports)
+    [Fact]
+    public async Task Topics_WithTheSameDefaultName_DeliverOnlyTheirOwnType_AndAreReported()
     {
-        await _members.AddAsync(static (_, rpc) => Listener<Billing.Changed>.AddTo(rpc.AddClusterTopic<Billing.Changed>()));
-        await _members.AddAsync((_, rpc) => Listener<Mail.Changed>.AddTo(rpc.AddClusterTopic<Mail.Changed>(name)));
+        await _members.AddAsync(2, static (_, rpc) => Listener<Billing.Changed>.AddTo(rpc.AddClusterTopic<Billing.Changed>()));
+        await _members.AddAsync(static (_, rpc) => Listener<Mail.Changed>.AddTo(rpc.AddClusterTopic<Mail.Changed>()));
+
+        await _members.RunAsync(() => _members.Get<Listener<Mail.Changed>>("c").Topic.PublishAsync(new(7)));
+        await _members.RunAsync(() => _members.Get<Listener<Billing.Changed>>("b").Topic.PublishAsync(new(8)));
+        await _members.AdvanceAsync(5);
+
+        var billing = _members.Get<Listener<Billing.Changed>>("a");
+        Assert.Equal([new(8)], billing.Messages);
+        Assert.Equal(1, billing.Gaps);
+        Assert.Equal([new(7)], _members.Get<Listener<Mail.Changed>>("c").Messages);
+        Assert.Contains(Logged(TopicClash), static t => t.Contains("Messages of c") && t.Contains($"{typeof(Billing.Changed)} and {typeof(Mail.Changed)}"));
+    }
+
+    [Theory]
+    [InlineData(null, "Changed")]
+    [InlineData("Changed", null)]
+    [InlineData("changes", "changes")]
+    public async Task Topics_WithAChosenName_DeliverAcrossTypes(string? subscribed, string? published)
+    {
+        await _members.AddAsync((_, rpc) => Listener<Billing.Changed>.AddTo(rpc.AddClusterTopic<Billing.Changed>(subscribed)));
+        await _members.AddAsync((_, rpc) => Listener<Mail.Changed>.AddTo(rpc.AddClusterTopic<Mail.Changed>(published)));
 
         await _members.RunAsync(() => _members.Get<Listener<Mail.Changed>>("b").Topic.PublishAsync(new(7)));
         await _members.AdvanceAsync(5);
 
         Assert.Equal([new(7)], _members.Get<Listener<Billing.Changed>>("a").Messages);
-        var both = $"{typeof(Billing.Changed)} and {typeof(Mail.Changed)}";
-        Assert.Equal(reports, Logged(TopicClash).Count(t => t.Contains("Messages of b") && t.Contains(both)));
+        Assert.Empty(Logged(TopicClash));
     }
 
     public ValueTask DisposeAsync() => _members.DisposeAsync();

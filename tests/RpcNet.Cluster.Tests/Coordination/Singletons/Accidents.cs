@@ -1,11 +1,9 @@
-using RpcNet.Cluster;
 using RpcNet.Cluster.Tests.Coordination.Support;
 
 namespace RpcNet.Cluster.Tests.Coordination.Singletons;
 
 /// <summary>Draws everything that a test cluster can do, apart from the cases that singletons.md excepts.</summary>
-/// <param name="rule">The rule that leases depend on; null with a store outside the cluster.</param>
-internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule, int staticQuorum)
+internal sealed class Accidents(JobCluster jobs, Random random, Store store, int staticQuorum)
 {
     private const string Seed = "a";
 
@@ -14,6 +12,8 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
     private bool _isSplit;
     private bool _clocksDiffer;
     private int _ended;
+
+    private bool HasStatedQuorum => store == Store.Quorum && jobs.Number is not null;
 
     private string[] Awake => [.. _members.Running.Where(m => m != _suspended)];
 
@@ -29,14 +29,14 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
             0 => RestartAsync([victim], jobs.KillAsync, seconds),
             1 => RestartAsync([victim], _members.Cluster.StopAsync, seconds),
             2 => jobs.PauseAsync(victim, seconds),
-            3 or 4 when rule != QuorumRule.None => SplitAsync(running > 3 ? [victim, Draw(Awake)] : [victim]),
-            5 when rule != QuorumRule.Static || running < (2 * staticQuorum) - 1 => jobs.AddAsync(),
+            3 or 4 => SplitAsync(running > 3 ? [victim, Draw(Awake)] : [victim]),
+            5 when !HasStatedQuorum || running < (2 * staticQuorum) - 1 => jobs.AddAsync(),
             6 => _members.DrainAsync(victim, random.Next(2) == 0),
             7 when victim != Seed && running > Math.Max(2, staticQuorum) => EndAsync(victim, _members.Cluster.StopAsync),
             8 or 9 => _suspended is null ? SuspendAsync(victim) : WakeAsync(),
             10 => ChangeClockAsync(victim, Draw([-3600, -50, 50, 3600])),
             11 => RestartOthersAsync(victim, seconds),
-            12 when rule == QuorumRule.Static => CutOffAndRestartOthersAsync(jobs.Holder ?? victim),
+            12 when HasStatedQuorum => CutOffAndRestartOthersAsync(jobs.Holder ?? victim),
             13 when _suspended is null => SleepThroughARunAsync(jobs.Holder ?? victim),
             _ => HealAsync(),
         });
@@ -76,8 +76,8 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
 
     private async Task RestartAsync(string[] victims, Func<string, Task> end, double seconds)
     {
-        // A seed that restarts behind a partition begins a second cluster, which only a static quorum prevents.
-        var seedMustMeet = rule is QuorumRule.Majority or QuorumRule.None;
+        // A seed that restarts behind a partition begins a second cluster, which only a stated quorum prevents.
+        var seedMustMeet = store == Store.Quorum && !HasStatedQuorum;
         victims = seedMustMeet && _isSplit ? [.. victims.Except([Seed])] : victims;
         foreach (var victim in victims)
         {
@@ -108,16 +108,10 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
         return _members.Cluster.ChangeTimeOfDayAsync(member, TimeSpan.FromSeconds(seconds));
     }
 
-    private void NoteWhatMayBeForgotten() => jobs.MayForgetFence = rule is not null && _clocksDiffer && _ended >= staticQuorum - 1;
+    private void NoteWhatMayBeForgotten() => jobs.MayForgetFence = store == Store.Quorum && _clocksDiffer && _ended >= staticQuorum - 1;
 
     private Task SuspendAsync(string member)
     {
-        // Without a rule, a member that can't reach its seed is a side of its own.
-        if (rule == QuorumRule.None && member == Seed)
-        {
-            return Task.CompletedTask;
-        }
-
         _members.Tell($"suspend {member}");
         _suspended = member;
         return jobs.SuspendAsync(member);

@@ -1,13 +1,8 @@
-using System.Net;
-using System.Net.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Tests.Coordination.Support;
 using RpcNet.Hosting;
-using RpcNet.Server;
-using RpcNet.Testing;
-using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Tests.Coordination.Singletons;
 
@@ -119,10 +114,12 @@ public sealed class HandoverTests
         Assert.True(jobs.Runs.ToList() is [{ Member: "b", To: null }], jobs.Members.Story);
     }
 
-    [Fact]
-    public async Task RestartedMember_ThatHasForgottenItsPromise_DoesNotHelpASecondHolder()
+    [Theory]
+    [InlineData(null)]
+    [InlineData(2)]
+    public async Task RestartedMember_ThatHasForgottenItsPromise_DoesNotHelpASecondHolder(int? number)
     {
-        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(holder: "b");
+        await using var jobs = await new JobCluster(Store.Quorum) { Number = number }.StartAsync(holder: "b");
         await jobs.Members.Cluster.PartitionAsync(["b"], ["a"]);
         await jobs.Members.AdvanceAsync(15);
 
@@ -137,41 +134,17 @@ public sealed class HandoverTests
     [Fact]
     public async Task Member_ThatLeavesWithItsPromise_DoesNotMakeRoomForASecondHolder()
     {
-        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(5, holder: "e");
+        await using var jobs = await new JobCluster(Store.Quorum) { Number = 3 }.StartAsync(5, holder: "e");
 
-        // Only c still connects the two sides. Without it, a and b are the half with the lowest id.
+        // Only c still connects the two sides. Its replacement reaches only a and b.
         await jobs.Members.Cluster.PartitionAsync(["a", "b"], ["d", "e"]);
         await jobs.Members.AdvanceAsync(14);
         await jobs.Members.Cluster.StopAsync("c");
+        await jobs.Members.Cluster.PartitionAsync(["c"], ["d", "e"]);
+        await jobs.Members.Cluster.StartAsync("c");
         await jobs.MovesAwayAsync("e", 30);
 
         AssertOneHandover(jobs);
-    }
-
-    [Fact]
-    public async Task Member_WithoutAHost_DoesNotVoteForBothSides()
-    {
-        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(2, holder: "a");
-        var transport = jobs.Members.Cluster.Network.CreateTransport("bare");
-        await using var bare = new ClusterNode(
-            new ClusterOptions { NodeId = "bare", Seeds = [jobs.Members.Cluster["a"].Address.ToString()] },
-            transport,
-            static peer => new() { EndPoint = peer, ApplicationProtocols = [ClusterProtocol.Alpn], Tls = Members.Tls, MaxInboundUnidirectionalStreams = 100 },
-            jobs.Members.Cluster.Time);
-        await using var listener = await RpcListener.StartAsync(
-            transport,
-            new IPEndPoint(IPAddress.Any, 0),
-            new() { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.Requested, ValidateClient = static _ => null },
-            [new Gossip(bare)],
-            cancellationToken: TestContext.Current.CancellationToken);
-        await jobs.Members.RunAsync(() => bare.StartAsync(new IPEndPoint(transport.Address, listener.LocalEndPoint.Port)));
-        await jobs.Members.AdvanceAsync(15);
-
-        await jobs.Members.Cluster.PartitionAsync(["a"], ["b"]);
-        await jobs.Members.AdvanceAsync(40);
-
-        Assert.Equal(3, bare.Members.Length);
-        Assert.True(jobs.Runs.ToList() is [{ To: null }], jobs.Members.Story);
     }
 
     /// <summary>A new member counts for the quorum only after 10 s, so in the end none of them does.</summary>
@@ -182,9 +155,12 @@ public sealed class HandoverTests
     [InlineData(3, true, Store.Quorum)]
     [InlineData(3, false, Store.Quorum)]
     [InlineData(3, true, Store.Outside)]
-    public async Task Deployment_Quick_KeepsEachHandoverWithinASecond(int count, bool startsNewFirst, Store store)
+    [InlineData(2, true, Store.Quorum, 2)]
+    [InlineData(3, false, Store.Quorum, 2)]
+    [InlineData(3, true, Store.Quorum, 3)]
+    public async Task Deployment_Quick_KeepsEachHandoverWithinASecond(int count, bool startsNewFirst, Store store, int? number = null)
     {
-        await using var jobs = new JobCluster(store);
+        await using var jobs = new JobCluster(store) { Number = number };
         var members = jobs.Members;
         jobs.Configure = builder => builder.Configuration["RpcNet:Cluster:Seeds:0"] = members.Cluster[members.Running.LastOrDefault() ?? "a"].Address.ToString();
         await jobs.StartAsync(count, holder: ((char)('a' + count - 1)).ToString());
@@ -223,7 +199,8 @@ public sealed class HandoverTests
     [InlineData("Static")]
     public async Task OtherQuorumRules_OnAWholeNetwork_HaveOneHolder(string rule)
     {
-        await using var jobs = new JobCluster(Store.Quorum) { Configure = builder => builder.Configuration["RpcNet:Cluster:Quorum"] = rule };
+        await using var jobs = new JobCluster(Store.Quorum) { Number = 2 };
+        jobs.Configure = builder => builder.Configuration["RpcNet:Cluster:Quorum"] = rule;
         await jobs.StartAsync(holder: "c");
 
         await jobs.KillAsync("c");
@@ -268,12 +245,5 @@ public sealed class HandoverTests
     {
         jobs.AssertNoOverlap();
         Assert.True(jobs.Runs.ToList() is [{ To: not null }, { To: null }], jobs.Members.Story);
-    }
-
-    private sealed class Gossip(ClusterNode node) : IConnectionHandler
-    {
-        public SslApplicationProtocol ApplicationProtocol => ClusterProtocol.Alpn;
-
-        public Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken) => node.HandleConnectionAsync(connection, cancellationToken);
     }
 }

@@ -70,6 +70,9 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
 
     public int LeaseSeconds { get; init; } = 10;
 
+    /// <summary>The StaticQuorum, with which the members run in Production. Null is Development without a setting.</summary>
+    public int? Number { get; init; }
+
     /// <summary>Whether all members that remember the highest fencing number may be gone, while the clocks disagree.</summary>
     public bool MayForgetFence { get; set; }
 
@@ -111,7 +114,7 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
         }
 
         Configure?.Invoke(builder);
-    });
+    }, Number is null ? null : new() { Environment = "Production", Settings = { ["RpcNet:Cluster:StaticQuorum"] = $"{Number}" } });
 
     public Run Begin(string member, ClusterLease lease, CancellationToken token)
     {

@@ -15,16 +15,17 @@ public sealed class SeededLeaseTests
         var random = new Random(unchecked(seed * 1_000_003));
         var store = seed % 4 == 0 ? Store.Outside : Store.Quorum;
         var rule = random.GetItems([QuorumRule.Majority, QuorumRule.Majority, QuorumRule.Static, QuorumRule.Static, QuorumRule.None], 1)[0];
+        var isStated = rule != QuorumRule.Majority || random.Next(2) == 0;
         var count = random.GetItems([2, 3, 3, 3, 4, 5, 6, 7], 1)[0];
-        await using var jobs = new JobCluster(store, seed) { LeaseSeconds = random.GetItems([5, 10, 10, 20, 30], 1)[0] };
-        var accidents = new Accidents(jobs, random, store == Store.Quorum ? rule : null, staticQuorum: (count / 2) + 1);
-        jobs.Work = jobs.WriteAsync;
-        jobs.Configure = builder =>
+        await using var jobs = new JobCluster(store, seed)
         {
-            builder.Configuration["RpcNet:Cluster:Quorum"] = $"{rule}";
-            builder.Configuration["RpcNet:Cluster:StaticQuorum"] = $"{(count / 2) + 1}";
+            LeaseSeconds = random.GetItems([5, 10, 10, 20, 30], 1)[0],
+            Number = isStated ? (count / 2) + 1 : null,
         };
-        jobs.Members.Tell($"{count} members, {store}, {rule}, {jobs.LeaseSeconds} s");
+        var accidents = new Accidents(jobs, random, store, staticQuorum: (count / 2) + 1);
+        jobs.Work = jobs.WriteAsync;
+        jobs.Configure = builder => builder.Configuration["RpcNet:Cluster:Quorum"] = $"{rule}";
+        jobs.Members.Tell($"{count} members, {store}, {rule}, {jobs.Number}, {jobs.LeaseSeconds} s");
         await jobs.StartAsync(count);
 
         for (var step = 0; step < 8; step++)

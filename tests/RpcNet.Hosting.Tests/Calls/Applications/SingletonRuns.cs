@@ -10,7 +10,10 @@ internal sealed class SingletonRuns(Deployment deployment, Story story)
 {
     private readonly List<Job> _runs = [];
 
-    public void AddTo(HostApplicationBuilder builder) => builder.Services.AddSingleton(this).AddRpcNet().AddClusterSingleton<Job>();
+    /// <summary>No StaticQuorum fits a deployment whose size is drawn, so the job uses the test cluster's store.</summary>
+    public void AddTo(HostApplicationBuilder builder) => builder.Services
+        .AddSingleton(static services => services.GetRequiredKeyedService<ILeaseStore>(typeof(IRpcNetBuilder)))
+        .AddSingleton(this).AddRpcNet().AddClusterSingleton<Job>();
 
     public async Task CheckAsync()
     {
