@@ -23,14 +23,12 @@ public sealed class ClashesTests
             static s => s.AddRpcNet().AddClusterTopic<Mail.Changed>(), null, transport, ("Cluster:NodeId", "b"), ("Cluster:Seeds:0", a.Address));
         var billing = a.Services.GetRequiredService<IClusterTopic<Billing.Changed>>();
         var mail = b.Services.GetRequiredService<IClusterTopic<Mail.Changed>>();
-        await using var atA = billing.SubscribeAsync(token).Where(static i => !i.IsGap).GetAsyncEnumerator(token);
-        await using var atB = mail.SubscribeAsync(token).Where(static i => !i.IsGap).GetAsyncEnumerator(token);
+        await using var atA = billing.SubscribeAsync(token).GetAsyncEnumerator(token);
 
-        await Task.WhenAll(atB.MoveNextAsync().AsTask(), billing.PublishAsync(new(1), token).AsTask());
         await Task.WhenAll(atA.MoveNextAsync().AsTask(), mail.PublishAsync(new(2), token).AsTask());
         var output = (await Tool.RunAsync("members", "--cluster", a.Address)).Output;
 
-        Assert.Equal((1, 2), (atB.Current.Message.Number, atA.Current.Message.Number));
+        Assert.True(atA.Current.IsGap);
         Assert.Single(output.Split('\n'), static line => line.Contains("PROBLEM  The topic Changed has two types"));
         Assert.Contains($"{typeof(Mail.Changed)}", output);
         Assert.Contains($"{typeof(Billing.Changed)}", output);
