@@ -11,11 +11,15 @@ namespace RpcNet;
 /// </remarks>
 public class RpcFaultException : Exception
 {
+    /// <summary>The key in <see cref="Exception.Data"/> by which RpcNet.Batching marks its exceptions.</summary>
+    internal const string BatcherMark = "RpcNet.IsFromBatcher";
+
     private static readonly ConditionalWeakTable<Exception, RpcFaultException> Carriers = [];
 
     private RpcMetadata _trailers = new();
     private IReadOnlyDictionary<string, string[]>? _validationErrors;
     private bool _mayHaveExecuted = true;
+    private bool _statesPublicMessage;
 
     /// <summary>Creates a fault.</summary>
     /// <param name="status">Any code except <see cref="RpcStatusCode.Ok"/>.</param>
@@ -75,6 +79,27 @@ public class RpcFaultException : Exception
 
     internal FaultOrigin Origin { get; set; }
 
+    /// <summary>What this process may tell its own callers instead of <see cref="Exception.Message"/>; null for nothing.</summary>
+    /// <remarks>
+    /// What an application or a server has written for a caller may be passed on. What RpcNet's client writes names addresses,
+    /// members, tags and targets, so it stays in this process unless the fault states a text here.
+    /// </remarks>
+    internal string? PublicMessage
+    {
+        get => _statesPublicMessage ? field : FindPublicMessage();
+        init
+        {
+            field = value;
+            _statesPublicMessage = true;
+        }
+    }
+
+    /// <summary>Whether the part that made the fault has logged what <see cref="PublicMessage"/> leaves out.</summary>
+    internal bool IsLogged { get; init; }
+
+    /// <summary>Whether a batcher has made the fault. It's then about a part of a call, as the fault of a nested call is.</summary>
+    internal bool IsFromBatcher => Data.Contains(BatcherMark);
+
     /// <summary>Unless it's 0, the call hasn't failed. It can wait for one of the server's slots with this ticket.</summary>
     internal long SlotTicket { get; init; }
 
@@ -96,6 +121,7 @@ public class RpcFaultException : Exception
             ValidationErrors = ValidationErrors,
             ErrorData = ErrorData,
             Origin = Origin,
+            PublicMessage = PublicMessage,
             SerializedError = SerializedError,
         };
         if (Error is not null)
@@ -116,5 +142,22 @@ public class RpcFaultException : Exception
             (derived.Status, derived.Details, derived._trailers, derived._mayHaveExecuted) = (Status, Details, Trailers, MayHaveExecuted);
             (derived.Origin, derived.SerializedError, derived.ErrorData, derived._validationErrors) = (Origin, SerializedError, ErrorData, ValidationErrors);
         }
+    }
+
+    private string? FindPublicMessage()
+    {
+        if (InnerException is { } cause && IsFromBatcher)
+        {
+            return Of(cause)?.PublicMessage;
+        }
+
+        // Such a refusal says why the server is leaving, or which services it has.
+        var isAboutServer = !MayHaveExecuted && ErrorName is null && Status is RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented;
+        return Origin switch
+        {
+            FaultOrigin.Application or FaultOrigin.Backpressure => Message,
+            FaultOrigin.Server when !isAboutServer => Message,
+            _ => null,
+        };
     }
 }

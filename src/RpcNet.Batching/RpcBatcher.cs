@@ -8,6 +8,12 @@ namespace RpcNet.Batching;
 /// <remarks>All members can be called concurrently. One object serves a whole process: register it with <c>AddRpcBatcher</c>.</remarks>
 public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
 {
+    /// <summary>
+    /// Marks the batcher's exceptions. A server looks inside them for the cause, and doesn't take their MayHaveExecuted for the
+    /// word of the handler that lets them escape.
+    /// </summary>
+    private const string Mark = "RpcNet.IsFromBatcher";
+
     private readonly Func<IReadOnlyList<RpcBatchCall<TRequest, TResponse>>, CancellationToken, ValueTask> _handler;
     private readonly RpcBatchOptions _options;
     private readonly TimeProvider _time;
@@ -55,7 +61,8 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
 
     /// <summary>Adds a call to the next batch and waits for its response.</summary>
     /// <exception cref="RpcFaultException">
-    /// ResourceExhausted: the queue is full. Unavailable: the server is shutting down. In both cases the call hasn't run.
+    /// ResourceExhausted: the queue is full. Unavailable: the server is shutting down. In both cases the batch handler hasn't got the
+    /// request. If a service's method lets the fault escape, its caller tries another server only if the method is idempotent.
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public Task<TResponse> InvokeAsync(TRequest request, CancellationToken cancellationToken = default) =>
@@ -134,7 +141,8 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
         };
     }
 
-    private static RpcFaultException NotRun(RpcStatusCode status, string message) => new(status, message) { MayHaveExecuted = false };
+    private static RpcFaultException NotRun(RpcStatusCode status, string message) =>
+        new(status, message) { MayHaveExecuted = false, Data = { [Mark] = true } };
 
     private Task<TResponse> Enqueue(TRequest request, bool startsAtOnce, CancellationToken cancellationToken)
     {
@@ -270,8 +278,7 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
             }
             : new InvalidOperationException($"The batch failed: {cause.Message}", cause);
 
-        // With this mark, a server looks for a declared error inside the wrapper.
-        wrapper.Data["RpcNet.IsWrapper"] = true;
+        wrapper.Data[Mark] = true;
         return wrapper;
     }
 

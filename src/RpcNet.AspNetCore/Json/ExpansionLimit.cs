@@ -33,6 +33,7 @@ internal readonly record struct ExpansionLimit(int MaxMessageBytes, string Setti
         {
             MayHaveExecuted = false,
             Origin = FaultOrigin.Local,
+            PublicMessage = message,
         };
     }
 }

@@ -28,7 +28,7 @@ internal static partial class FaultProblems
             problem.Extensions["data"] = data;
         }
 
-        if (IsForUsers(fault))
+        if (IsForUsers(fault) && !PublicFaults.HidesText(fault))
         {
             problem.Detail = fault.Message;
         }
@@ -74,7 +74,7 @@ internal static partial class FaultProblems
     /// <summary>Adds the type and title that ASP.NET Core has for the status.</summary>
     private static ProblemDetails Complete(ProblemDetails problem) => TypedResults.Problem(problem).ProblemDetails;
 
-    /// <summary>RpcNet's own messages name servers, methods, policies and limits. They have other statuses, or come before the handler.</summary>
+    /// <summary>A server's own messages name methods, policies and limits. They have other statuses, or come before the handler.</summary>
     private static bool IsForUsers(RpcFaultException fault) => fault is { ErrorName: not null } or { ValidationErrors.Count: > 0 }
         || (fault.MayHaveExecuted && HttpStatusOf(fault.Status) is StatusCodes.Status400BadRequest or StatusCodes.Status404NotFound or StatusCodes.Status409Conflict);
 

@@ -42,19 +42,19 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
     private BadHttpRequestException? RefuseIfTooLarge(RpcFaultException? fault)
     {
-        if (fault is not { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false }
+        if (fault is not { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, PublicMessage: { } message }
             || fault.InnerException is not null)
         {
             return null;
         }
 
-        if (!LargeMetadata.IsCauseOf(fault.Message))
+        if (!LargeMetadata.IsCauseOf(fault))
         {
-            return new(fault.Message, StatusCodes.Status413PayloadTooLarge);
+            return new(message, StatusCodes.Status413PayloadTooLarge);
         }
 
         _log.Write(fault);
-        return new(LargeMetadata.ToOutside(fault.Message), StatusCodes.Status431RequestHeaderFieldsTooLarge);
+        return new(message, StatusCodes.Status431RequestHeaderFieldsTooLarge);
     }
 
     private async Task RespondAsync(HttpExchange exchange)

@@ -76,7 +76,7 @@ internal static class DeclaredErrors
 
     /// <summary>A batch gives each of its calls a marked wrapper of one exception. An application's wrappers stay closed.</summary>
     private static Exception ErrorIn(Exception exception) => (exception as RpcFaultException)?.Error
-        ?? (exception.InnerException is { } cause && exception.Data.Contains("RpcNet.IsWrapper") ? cause : exception);
+        ?? (exception.InnerException is { } cause && exception.Data.Contains(RpcFaultException.BatcherMark) ? cause : exception);
 
     private static RpcFaultException PassOn(RpcFaultException fault, string message, Exception? cause, SerializedError? error) =>
         Copy(fault, message, cause, error, fault.Trailers.Only(fault.MayPassOn));
@@ -89,6 +89,7 @@ internal static class DeclaredErrors
             Trailers = trailers,
             ValidationErrors = fault.ValidationErrors,
             Origin = fault.Origin,
+            PublicMessage = fault.PublicMessage == fault.Message ? message : fault.PublicMessage,
             SerializedError = error,
         };
 }

@@ -238,8 +238,11 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
         return CreateFault(reason, FaultOrigin.Backpressure);
     }
 
-    private static RpcFaultException CreateFault(string reason, FaultOrigin origin) =>
-        new(RpcStatusCode.ResourceExhausted, $"The server didn't read the whole message: {reason}.") { MayHaveExecuted = false, Origin = origin };
+    private static RpcFaultException CreateFault(string reason, FaultOrigin origin)
+    {
+        var message = $"The server didn't read the whole message: {reason}.";
+        return new(RpcStatusCode.ResourceExhausted, message) { MayHaveExecuted = false, Origin = origin, PublicMessage = message };
+    }
 
     private void Log(Arrival arrival, string reason)
     {

@@ -104,6 +104,7 @@ internal static class Faults
         {
             MayHaveExecuted = false,
             Origin = fault.Origin == FaultOrigin.Withheld ? FaultOrigin.Withheld : FaultOrigin.Local,
+            PublicMessage = fault.PublicMessage,
         }
         : new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {method.FullName} can't be serialized"), innerException: e)
         {
@@ -115,13 +116,15 @@ internal static class Faults
     public static string DescribeUnreadableArguments(RpcMethod method) => $"The arguments of {method.FullName} can't be read";
 
     /// <summary>This process has no memory to receive, read or write a message. That says nothing against the message.</summary>
-    public static RpcFaultException OutOfMemory(bool atServer, Exception cause) => new(
-        RpcStatusCode.ResourceExhausted,
-        $"The {(atServer ? "server" : "client")} ran out of memory for a message. Use smaller messages, or give it more memory.",
-        innerException: cause)
+    public static RpcFaultException OutOfMemory(bool atServer, Exception cause)
     {
-        Origin = FaultOrigin.Local,
-    };
+        var message = $"The {(atServer ? "server" : "client")} ran out of memory for a message. Use smaller messages, or give it more memory.";
+        return new(RpcStatusCode.ResourceExhausted, message, innerException: cause) { Origin = FaultOrigin.Local, PublicMessage = message };
+    }
+
+    /// <summary>The server's answer is missing or can't be used. The message stays in this process.</summary>
+    public static RpcFaultException BadResponse(RpcStatusCode status, string message, Exception? cause = null) =>
+        new(status, message, innerException: cause) { PublicMessage = null };
 
     /// <summary>A filter must either call the next delegate or set a response.</summary>
     public static InvalidOperationException MissingResponse(RpcMethod method) =>

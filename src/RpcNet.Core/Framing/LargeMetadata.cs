@@ -7,7 +7,6 @@ namespace RpcNet.Framing;
 internal static class LargeMetadata
 {
     private const string Start = "The metadata has ";
-    private const string Explanation = " Its largest parts: ";
 
     // With these two bounds, a handler can pass the fault on to a caller that has the smallest limit.
     private const int MaxParts = 3;
@@ -23,24 +22,26 @@ internal static class LargeMetadata
             .GroupBy(static p => (p.Name, p.Remedy), static (_, same) => same.Aggregate(static (a, b) => a.Add(b)))
             .OrderByDescending(static p => p.Bytes)
             .ToList();
-        var message = $"{Start}{bytes} bytes, but the limit is {limit}.";
+        var sizes = $"{Start}{bytes} bytes, but the limit is {limit}.";
+        var message = sizes;
         if (parts.Count > 0)
         {
             var rest = parts.Count > MaxParts ? $", and {parts.Count - MaxParts} more" : "";
             var remedy = parts.GroupBy(static p => p.Remedy).MaxBy(static g => g.Sum(static p => p.Bytes))!.Key;
-            message += $"{Explanation}{string.Join(", ", parts.Take(MaxParts))}{rest}. {remedy} {DescribeLimit(bytes, receiver)}";
+            message += $" Its largest parts: {string.Join(", ", parts.Take(MaxParts))}{rest}. {remedy} {DescribeLimit(bytes, receiver)}";
         }
 
-        return new(RpcStatusCode.ResourceExhausted, message) { MayHaveExecuted = false, Origin = FaultOrigin.Local };
+        return new(RpcStatusCode.ResourceExhausted, message)
+        {
+            MayHaveExecuted = false,
+            Origin = FaultOrigin.Local,
+
+            // The parts of a request show what the servers tell each other. Those of a response were meant for the caller.
+            PublicMessage = receiver == "client" ? message : $"{sizes} The server's log says what takes the room.",
+        };
     }
 
-    /// <summary>Recognizes the fault by its message, because that's all that another hop passes on.</summary>
-    public static bool IsCauseOf(string message) => message.Contains(Start, StringComparison.Ordinal);
-
-    /// <summary>Returns a message for an outside caller, who must not learn what the servers tell each other.</summary>
-    public static string ToOutside(string message) => message.Split(Explanation, 2) is [var sizes, _]
-        ? $"{sizes} The server's log says what takes the room."
-        : message;
+    public static bool IsCauseOf(RpcFaultException fault) => fault.Message.StartsWith(Start, StringComparison.Ordinal);
 
     private static string DescribeLimit(int bytes, string receiver) => bytes <= RpcLimits.HighestMetadataBytes
         ? $"Or raise RpcNet:Server:MaxMetadataBytes in the {receiver}'s process, to at most {RpcLimits.HighestMetadataBytes}."

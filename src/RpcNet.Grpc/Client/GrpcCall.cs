@@ -169,7 +169,10 @@ internal sealed class GrpcCall
         {
             null => null,
             RpcException own => own,
-            RpcFaultException fault => new RpcException(new Status((StatusCode)fault.Status, fault.Message, fault), fault.Trailers.ToGrpc()),
+
+            // A gRPC server sends the detail of an exception that escapes from a handler. As in grpc-dotnet, only DebugException has the rest.
+            RpcFaultException fault =>
+                new RpcException(new Status((StatusCode)fault.Status, PublicFaults.Describe(fault), fault), fault.Trailers.ToGrpc()),
             OperationCanceledException when IsCancelled => CreateCancelled(error),
             _ => new RpcException(new Status(StatusCode.Internal, $"Error starting gRPC call. {error.GetType().Name}: {error.Message}", error)),
         };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
@@ -12,7 +13,7 @@ namespace RpcNet.Grpc.Gateway;
 /// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
 internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, OutsideDoors doors)
 {
-    private readonly LogLimiter _failures = LogLimiter.ForCalls(time);
+    private readonly ConcurrentDictionary<StatusCode, LogLimiter> _failures = new();
 
     /// <summary>Cancelled when the host has waited long enough for calls.</summary>
     public CancellationToken Stopped => doors.Stopped;
@@ -50,32 +51,38 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
         return new ForwardedCall(call, method, context, memory, this);
     }
 
-    /// <summary>The messages of a service and about limits pass. RpcNet's other ones name servers and addresses, so they go to the log.</summary>
+    /// <summary>Returns the status for the outside caller, and logs what it leaves out.</summary>
     public Status ToOutside(RpcMethod method, Status status)
     {
         switch (status.DebugException)
         {
             case OperationCanceledException when Stopped.IsCancellationRequested:
                 return CreateUnavailable().Status;
-            case RpcFaultException shortage when RequestMemory.IsShortage(shortage):
-                _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
-                return NoMemory;
-            case RpcFaultException { Status: RpcStatusCode.ResourceExhausted } when LargeMetadata.IsCauseOf(status.Detail):
-                _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
-                return new Status(status.StatusCode, LargeMetadata.ToOutside(status.Detail));
             case null or OperationCanceledException:
-            case RpcFaultException { MayHaveExecuted: true } fault when Faults.IsAnswer(fault):
-            case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:
-                return new Status(status.StatusCode, ServerHint.Remove(status.Detail));
-            case RpcFaultException { Status: RpcStatusCode.DeadlineExceeded }:
+                return new Status(status.StatusCode, status.Detail);
+            case RpcFaultException shortage when RequestMemory.IsShortage(shortage):
+                Log(method, status);
+                return NoMemory;
+            case RpcFaultException { Status: RpcStatusCode.Unimplemented, MayHaveExecuted: false }:
+                // The gateway only forwards methods that a server has listed, so the servers that have it are down.
+                Log(method, status);
+                return CreateUnavailable().Status;
+            case RpcFaultException { Status: RpcStatusCode.DeadlineExceeded } late when !Faults.IsAnswer(late) && !PublicFaults.HidesText(late):
                 return new Status(status.StatusCode, "Deadline Exceeded");
+            case RpcFaultException fault:
+                if (PublicFaults.HidesText(fault))
+                {
+                    Log(method, status);
+                }
+
+                return new Status(status.StatusCode, PublicFaults.Describe(fault));
+            default:
+                Log(method, status);
+                return new Status(status.StatusCode, "The call failed. See the gateway's log for the reason.");
         }
-
-        _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
-
-        // The gateway only forwards methods that a server has listed, so the servers that have it are down.
-        return status.StatusCode is StatusCode.Unavailable or StatusCode.Unimplemented
-            ? CreateUnavailable().Status
-            : new Status(status.StatusCode, "The call failed. See the gateway's log for the reason.");
     }
+
+    private void Log(RpcMethod method, Status status) => _failures
+        .GetOrAdd(status.StatusCode, static (_, time) => LogLimiter.ForCalls(time), time)
+        .Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.DebugException!.Message, count));
 }

@@ -113,7 +113,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
 
         if (StatusCore is { StatusCode: not StatusCode.OK } status)
         {
-            throw new RpcFaultException((RpcStatusCode)status.StatusCode, status.Detail ?? "", innerException: status.DebugException);
+            throw ToFault(status);
         }
 
         // A handler that stops when it's cancelled returns normally, but its answer isn't complete.
@@ -143,6 +143,19 @@ internal sealed class GrpcServerCallContext : ServerCallContext
 
     protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
         throw new NotSupportedException("Calls that a handler makes get its deadline without a propagation token. To cancel them too, pass context.CancellationToken.");
+
+    /// <summary>The dispatcher decides what the caller learns of a nested call that has failed, and logs the rest.</summary>
+    private static RpcFaultException ToFault(Status status)
+    {
+        if (status.DebugException is RpcFaultException nested
+            && (StatusCode)nested.Status == status.StatusCode
+            && PublicFaults.Describe(nested) == status.Detail)
+        {
+            return PublicFaults.PassOnText(nested);
+        }
+
+        return new RpcFaultException((RpcStatusCode)status.StatusCode, status.Detail ?? "", innerException: status.DebugException);
+    }
 
     private AuthContext CreateAuthContext()
     {

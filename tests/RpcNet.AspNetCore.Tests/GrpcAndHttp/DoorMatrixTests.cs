@@ -89,7 +89,7 @@ public sealed class DoorMatrixTests
 
             Assert.Equal(door == Door.Contract || door.IsHttp() ? RpcStatusCode.Internal : RpcStatusCode.Unknown, failed.Status);
             Assert.DoesNotContain("swordfish", failed.Text ?? "");
-            Assert.Equal(door is Door.Contract or Door.Grpc, failed.Text?.Contains("(RpcNet server: ") == true);
+            Assert.Equal(door is Door.Contract, failed.Text?.Contains("(RpcNet server: ") == true);
         }
 
         Assert.Contains(deployment.Worker.Log.Exceptions, static e => e.Contains("swordfish"));

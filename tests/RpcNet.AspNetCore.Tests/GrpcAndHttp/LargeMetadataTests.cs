@@ -54,7 +54,8 @@ public sealed class LargeMetadataTests
 
         Assert.Equal(RpcStatusCode.ResourceExhausted, outcome.Status);
         Assert.DoesNotContain("groups", outcome.Text ?? "");
-        Assert.Contains(_log, static line => line.Contains(Groups, StringComparison.Ordinal));
+        var log = isAtSecondHop ? d.Worker.Log.Entries.Select(static e => e.Text) : _log;
+        Assert.Contains(log, static line => line.Contains(Groups, StringComparison.Ordinal));
     }
 
     [Theory(Timeout = Limit)]

@@ -8,32 +8,53 @@ public sealed class RefusalTests : TargetTests
 {
     [Theory]
     [MemberData(nameof(All))]
-    public async Task BatchQueue_Full_TheCallDidNotRun(TargetKind kind)
-    {
-        await using var d = await Deployment.StartAsync(1);
-        await using var batcher = FullBatcher(d);
-        d.OnJob = (_, _, token) => batcher.InvokeAsync(1, token);
-        var fault = await d.FaultAsync(() => d.Client(kind).RunAsync(new Job()));
-        Assert.Equal((RpcStatusCode.ResourceExhausted, false), (fault.Status, fault.MayHaveExecuted));
-    }
-
-    [Theory]
-    [Tier(Tier.CI)]
-    [MemberData(nameof(Several))]
-    public async Task BatchQueue_FullOnOneWorker_CallsMoveOnUnlessTheHandlerHasWorkedFirst(TargetKind kind)
+    public async Task BatchQueue_Full_TheHandlerHasRunOnce(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(2);
         await using var batcher = FullBatcher(d);
-        d.OnJob = async (_, job, token) =>
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(job.Milliseconds), d.Cluster.Time, token);
-            await (d.Runs.Count % 2 == 1 ? batcher.InvokeAsync(1, token) : Task.CompletedTask);
-        };
+        d.OnJob = (_, _, token) => batcher.InvokeAsync(1, token);
+        var fault = await d.FaultAsync(() => d.Client(kind).RunAsync(new Job()));
+        Assert.Equal((RpcStatusCode.ResourceExhausted, true), (fault.Status, fault.MayHaveExecuted));
+        Assert.Single(d.Runs);
+    }
+
+    [Theory]
+    [MemberData(nameof(Several))]
+    public async Task BatchQueue_FullOnOneWorker_OnlyAnIdempotentCallMovesOn(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(2);
+        await using var batcher = FullBatcher(d);
+        d.OnJob = (_, _, token) => d.Runs.Count % 2 == 1 ? batcher.InvokeAsync(1, token) : Task.CompletedTask;
         var client = d.Client(kind);
-        var worker = await d.RunAsync(() => client.RunAsync(new Job()));
+        var worker = await d.RunAsync(() => client.RunAsync(new Job(JobKind.Read)));
         Assert.NotEqual(d.Runs.First().Worker, worker);
-        Assert.True((await d.FaultAsync(() => client.RunAsync(new Job(Milliseconds: 1)))).MayHaveExecuted);
+        Assert.True((await d.FaultAsync(() => client.RunAsync(new Job()))).MayHaveExecuted);
         Assert.Equal(3, d.Runs.Count);
+    }
+
+    [Theory]
+    [MemberData(nameof(Several))]
+    public async Task Refusal_ThatTheHandlerWrites_MovesTheCallOn(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(2);
+        d.OnJob = (_, _, _) => d.Runs.Count == 1
+            ? throw new RpcFaultException(RpcStatusCode.ResourceExhausted, "busy") { MayHaveExecuted = false }
+            : Task.CompletedTask;
+        var worker = await d.RunAsync(() => d.Client(kind).RunAsync(new Job()));
+        Assert.NotEqual(d.Runs.First().Worker, worker);
+    }
+
+    [Fact]
+    public async Task NestedCall_OfABatchHandler_IsNeitherARefusalNorShownToTheCaller()
+    {
+        await using var d = await Deployment.StartAsync(2);
+        var inner = d.Client(TargetKind.Cluster).WithMetadata(new RpcMetadata { { "private-key", new string('x', 20_000) } });
+        await using var batcher = new RpcBatcher<Job, string>(async (jobs, token) => [await inner.RunAsync(jobs[0], token)]);
+        d.OnJob = (_, job, token) => batcher.InvokeAsync(job, token);
+        var fault = await d.FaultAsync(() => d.Client(TargetKind.Cluster).RunAsync(new Job()));
+        Assert.Equal((RpcStatusCode.ResourceExhausted, true), (fault.Status, fault.MayHaveExecuted));
+        Assert.DoesNotContain("private-key", fault.Message, StringComparison.Ordinal);
+        Assert.Single(d.Runs);
     }
 
     [Theory]

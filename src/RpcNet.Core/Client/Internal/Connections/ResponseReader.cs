@@ -23,7 +23,7 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
         }
         catch (RpcProtocolException e)
         {
-            throw new RpcFaultException(RpcStatusCode.Internal, $"The server's response cannot be read: {e.Message}", innerException: e);
+            throw Faults.BadResponse(RpcStatusCode.Internal, $"The server's response cannot be read: {e.Message}", e);
         }
     }
 
@@ -71,8 +71,8 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
         }
         catch (RpcSerializationException e)
         {
-            throw new RpcFaultException(
-                RpcStatusCode.Internal, RpcSerializationException.Explain(e, $"The response of {method.FullName} cannot be read"), innerException: e);
+            throw Faults.BadResponse(
+                RpcStatusCode.Internal, RpcSerializationException.Explain(e, $"The response of {method.FullName} cannot be read"), e);
         }
     }
 
@@ -90,6 +90,6 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
             RpcErrorCode.ProtocolViolation or RpcErrorCode.InternalError => RpcStatusCode.Internal,
             _ => RpcStatusCode.Unavailable,
         };
-        return new RpcFaultException(status, $"The server aborted {method.FullName} (code {e.ApplicationErrorCode}).", innerException: e);
+        return Faults.BadResponse(status, $"The server aborted {method.FullName} (code {e.ApplicationErrorCode}).", e);
     }
 }

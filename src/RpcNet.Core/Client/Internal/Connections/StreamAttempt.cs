@@ -397,7 +397,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     }
 
     private RpcFaultException CreateNoResponseFault() =>
-        new(RpcStatusCode.Internal, $"The server ended {_method.FullName} without a response.");
+        Faults.BadResponse(RpcStatusCode.Internal, $"The server ended {_method.FullName} without a response.");
 
     /// <summary>Throws, unless the frame has a ticket.</summary>
     private void HandleFault(in Frame frame)
@@ -442,7 +442,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _ when e.IsOutOfMemory() => Faults.OutOfMemory(atServer: false, e),
             RpcProtocolException { ErrorCode: RpcErrorCode.LimitExceeded } =>
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
-            RpcProtocolException => new RpcFaultException(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", innerException: e),
+            RpcProtocolException => Faults.BadResponse(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", e),
             TransportException { Error: TransportError.StreamAborted } t => ResponseReader.CreateAbortedFault(_method, t),
             TransportException t => _status.CreateLostFault(t, mayHaveExecuted: true),
             _ => _status.Ended.IsCancellationRequested ? _status.CreateLostFault(e, mayHaveExecuted: true) : e,

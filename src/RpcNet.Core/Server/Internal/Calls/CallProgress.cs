@@ -25,6 +25,13 @@ internal static class CallProgressExtensions
         // A fault from a nested call says that that call didn't run. It says nothing about this one.
         var isOwn = fault.Origin == FaultOrigin.Application;
         var isDeclared = isOwn && !fault.MayHaveExecuted;
+
+        // The application hasn't written a batcher's refusal, so nobody has promised that the handler did nothing before it.
+        if (progress is CallProgress.Entered && !method.Idempotent && fault.IsFromBatcher)
+        {
+            return false;
+        }
+
         return progress switch
         {
             CallProgress.Admitting => true,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
@@ -17,6 +18,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 {
     private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
     private readonly LogLimiter _memoryLog = LogLimiter.ForCalls(time);
+    private readonly ConcurrentDictionary<(string Method, RpcStatusCode Status), LogLimiter> _hiddenLogs = new();
     private volatile ICallObserver? _observer;
 
     public NullMemberLog NullMemberLog { get; } = new(time, logger);
@@ -70,7 +72,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                 }
 
                 NullMemberLog.Report(call);
-                return fault;
+
+                // RpcNet's own services report on the cluster, to members and operators.
+                return details || call.Method.IsBuiltIn ? fault : HideDiagnostics(call.Method.Descriptor, fault);
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
                 return DeadlineFault(call) ?? Faults.Cancelled(call.Method.Descriptor);
             case RpcSerializationException failure:
@@ -90,7 +94,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 
                 return new RpcFaultException(
                     call.Method.FailureStatus,
-                    details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. See the server's log for the reason.");
+                    details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. {PublicFaults.SeeLog}");
         }
     }
 
@@ -122,6 +126,23 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         call.CancellationToken.IsCancellationRequested && call.Deadline.HasPassed ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
 
     private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
+
+    private RpcFaultException HideDiagnostics(RpcMethod method, RpcFaultException fault)
+    {
+        if (!PublicFaults.HidesText(fault))
+        {
+            return fault;
+        }
+
+        if (!fault.IsLogged)
+        {
+            // An outage of another service fails every call of the method.
+            var limiter = _hiddenLogs.GetOrAdd((method.FullName, fault.Status), static (_, time) => LogLimiter.ForCalls(time), time);
+            limiter.Log(count => LogFaultHidden(logger, method.FullName, fault.Status, fault.Message, count));
+        }
+
+        return PublicFaults.Hide(fault, method);
+    }
 
     /// <summary>Runs the call within a span and records its duration.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -266,6 +287,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 
     [LoggerMessage(1105, LogLevel.Error, "A handler's cancellation callback failed")]
     private static partial void LogCancellationFailed(ILogger logger, Exception exception);
+
+    [LoggerMessage(1115, LogLevel.Warning,
+        "The handler of {Method} failed with {Status}, and its caller doesn't get the reason: {Reason} ({Suppressed} similar messages suppressed)")]
+    private static partial void LogFaultHidden(ILogger logger, string method, RpcStatusCode status, string reason, long suppressed);
 
     [LoggerMessage(1120, LogLevel.Error, "The error {Error} of {Method} can't be serialized, so the caller gets an ordinary fault")]
     private static partial void LogErrorNotSerialized(ILogger logger, string error, string method, Exception? exception);
