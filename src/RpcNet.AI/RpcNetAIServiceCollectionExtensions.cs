@@ -38,6 +38,9 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IChatClient);
         var builder = services.AddRpcClient<IChatService>(target, key).Configure(static options =>
             options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() });
+
+        // Many conversations begin alike. With an application's own balancing, they mustn't all wait for one worker.
+        services.PostConfigure<RpcClientOptions>(key, static options => options.Balancing?.KeysAreHints = true);
         new ModelClient<IChatService, IChatClient>(key, static (channel, options, model) => new RpcChatClient(channel, options, model))
             .AddTo(services);
         return builder;

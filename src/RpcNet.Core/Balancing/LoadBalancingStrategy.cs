@@ -1,6 +1,7 @@
 namespace RpcNet.Balancing;
 
 /// <summary>How a channel chooses one of several servers for a call.</summary>
+/// <remarks>With every strategy but <see cref="ConsistentHash"/>, a call with an affinity key goes to the server that owns the key.</remarks>
 public enum LoadBalancingStrategy
 {
     /// <summary>The server with the fewest calls in flight. The time to choose grows with the number of servers.</summary>
@@ -37,8 +38,8 @@ public enum LoadBalancingStrategy
     ZoneLocal,
 
     /// <summary>
-    /// <see cref="ConsistentHash"/> without its bound on the load. A call with a key waits for the server that owns the key, and only goes
-    /// to another one if the owner can't be reached. Two servers can have calls with the same key while servers come and go.
+    /// <see cref="PowerOfTwoChoices"/> for a channel that is known to have keys. It asks a director for all workers before the first call,
+    /// and a chat client keeps each conversation on one worker.
     /// </summary>
     StickyKeys,
 }

@@ -7,12 +7,15 @@ public sealed class RpcBalancingOptions
 {
     internal const int DefaultMaxCalls = 1024;
 
-    /// <summary>How the channel chooses a server for a call.</summary>
+    /// <summary>
+    /// How the channel chooses a server for a call without an affinity key. A call with a key goes to the key's owner. Only
+    /// ConsistentHash sends it elsewhere while the owner is busy.
+    /// </summary>
     /// <value>Default <see cref="LoadBalancingStrategy.LeastConnections"/>.</value>
     [KnownValue]
     public LoadBalancingStrategy Strategy { get; set; } = LoadBalancingStrategy.LeastConnections;
 
-    /// <summary>Creates a custom load balancer to use instead of <see cref="Strategy"/>.</summary>
+    /// <summary>Creates a custom load balancer to use instead of <see cref="Strategy"/>. It also chooses for calls with an affinity key.</summary>
     /// <value>Default null.</value>
     public Func<ILoadBalancer>? CreateBalancer { get; set; }
 
@@ -52,6 +55,9 @@ public sealed class RpcBalancingOptions
     [AllowedRange("00:00:00.1", "00:05:00")]
     public TimeSpan EjectionTime { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Whether RpcNet makes up the calls' keys, so that they count only for a strategy that asks for keys.</summary>
+    internal bool KeysAreHints { get; set; }
+
     /// <summary>
     /// Returns an error message for each invalid value, with its key in the configuration section <paramref name="section"/>.
     /// </summary>
@@ -65,6 +71,7 @@ public sealed class RpcBalancingOptions
         {
             Strategy = Strategy,
             CreateBalancer = CreateBalancer,
+            KeysAreHints = KeysAreHints,
             MaxCallsPerServer = Choose(static o => o.MaxCallsPerServer),
             WaitWhenFull = WaitWhenFull ?? cluster.WaitWhenFull,
             SlowStart = Choose(static o => o.SlowStart),

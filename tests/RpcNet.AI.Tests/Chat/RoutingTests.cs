@@ -34,6 +34,20 @@ public sealed class RoutingTests
     }
 
     [Fact]
+    public async Task Conversations_ThatBeginAlike_AreSpreadByTheApplicationsStrategy()
+    {
+        await using var models = await ModelCluster.StartAsync(
+            2,
+            static services => services.AddRpcChatClient("cluster:model=count")
+                .Configure(static o => o.Balancing = new() { Strategy = Balancing.LoadBalancingStrategy.RoundRobin }),
+            static (builder, create) => builder.AddChatClient("count", create));
+        await models.Cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        var first = await AskAsync(models, [new(ChatRole.User, "1")]);
+        Assert.NotEqual(first.ModelId, (await AskAsync(models, [new(ChatRole.User, "1")])).ModelId);
+    }
+
+    [Fact]
     public async Task Model_OfAWorkerWithSeveral_IsFoundByItsName()
     {
         await using var models = await ModelCluster.StartAsync(

@@ -1,9 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Hosting.Admin;
-using RpcNet.Hosting.Tests.Support;
 using RpcNet.Testing;
 
 namespace RpcNet.Hosting.Tests.Clients;
@@ -64,25 +62,12 @@ public sealed class ContractKeyTests : ILoadBalancer
         }
     }
 
-    [Theory]
-    [InlineData("LeastConnections", null, 1)]
-    [InlineData("LeastConnections", "version=2", 0)]
-    [InlineData("sticky-keys", null, 0)]
-    public async Task Key_ThatHasNoEffect_IsReportedOnce(string strategy, string? canary, int warnings)
+    [Fact]
+    public async Task Canary_OfAMember_IsShownToOperators()
     {
-        var log = new LogCollector();
-        await using var other = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddCluster());
         await using var host = await RpcTestHost.StartAsync(
-            b => b.Logging.AddProvider(log).Services.AddRpcNet().AddCluster(),
-            new() { Join = other, Settings = { ["RpcNet:Cluster:Balancing:Strategy"] = strategy, ["RpcNet:Canary:Tags"] = canary } });
-        await using var channel = host.Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:!none");
-        await Eventually.True(() => channel.Endpoints.Length == 2);
-
-        await Assert.ThrowsAsync<RpcFaultException>(() => channel.CreateClient<IKeyed>().TextAsync("a"));
-        await Assert.ThrowsAsync<RpcFaultException>(() => channel.CreateClient<IKeyed>().TextAsync("b"));
-
-        Assert.Equal(warnings, log.Entries.Count(static e => e.Id.Id == 4047));
+            static b => b.Services.AddRpcNet().AddCluster(), new() { Settings = { ["RpcNet:Canary:Tags"] = "version=2" } });
         var update = await host.CreateClient<IAdminService>().WatchAsync(new()).FirstAsync();
-        Assert.Equal(canary, update.Members.Single(m => m.Id == update.Observer).Canary?.Tags);
+        Assert.Equal("version=2", update.Members.Single(m => m.Id == update.Observer).Canary?.Tags);
     }
 }

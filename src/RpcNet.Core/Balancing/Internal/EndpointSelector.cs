@@ -17,6 +17,7 @@ internal sealed class EndpointSelector
     private readonly EndpointPool _pool;
     private readonly ILoadBalancer _balancer;
     private ulong _lot;
+    private volatile bool _hasRoutedStickyKey;
     private volatile Fallback? _fallback;
 
     /// <param name="pool">The pool with the endpoints.</param>
@@ -34,9 +35,11 @@ internal sealed class EndpointSelector
 
     public EndpointPool Pool => _pool;
 
-    public bool HasKeyOwners => _balancer is ConsistentHashBalancer;
+    /// <summary>Whether a call with a key prefers the key's owner. An application's own balancer decides that by itself.</summary>
+    public bool HasKeyOwners => _balancer is ConsistentHashBalancer || Health.Options is { CreateBalancer: null, KeysAreHints: false };
 
-    public bool HasStickyKeys => HasKeyOwners && Health.Options.Strategy == LoadBalancingStrategy.StickyKeys;
+    /// <summary>Whether calls that only their key's owner may take have come, or are expected.</summary>
+    public bool HasStickyKeys => _hasRoutedStickyKey || (HasKeyOwners && Health.Options.Strategy == LoadBalancingStrategy.StickyKeys);
 
     public TargetHealth Health { get; }
 
@@ -78,7 +81,13 @@ internal sealed class EndpointSelector
         var canary = _pool.FindCanary?.Invoke();
         var isCanary = canary is not null
             && (canary.ReadSide(metadata) ?? canary.Includes(key is null ? DrawLot() : ConsistentHashBalancer.HashOf(key)));
-        var route = new CallRoute(key, canary, isCanary, IsSticky: key is not null && HasStickyKeys);
+        var isSticky = key is not null && HasKeyOwners && Health.Options.Strategy != LoadBalancingStrategy.ConsistentHash;
+        if (isSticky && !_hasRoutedStickyKey)
+        {
+            _hasRoutedStickyKey = true;
+        }
+
+        var route = new CallRoute(key, canary, isCanary, isSticky);
         return method is not null && IsTakenOver(route, method) ? route with { IsCanary = !isCanary } : route;
     }
 
