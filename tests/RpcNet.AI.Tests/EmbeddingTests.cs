@@ -68,7 +68,8 @@ public sealed class EmbeddingTests
         await first;
         Assert.Equal([2, 3, 4], (await good).Select(static e => (int)e.Vector.Span[0]));
         var fault = await Assert.ThrowsAsync<RpcFaultException>(() => bad);
-        Assert.Equal((RpcStatusCode.InvalidArgument, "The model 'minilm' failed: The text has 1001 letters, and may have 1000."), (fault.Status, fault.Message));
+        Assert.Equal(RpcStatusCode.InvalidArgument, fault.Status);
+        Assert.StartsWith("The model 'minilm' failed. See the server's log", fault.Message);
     }
 
     private static IEmbeddingGenerator<string, Embedding<float>> Client(ModelHost host) =>

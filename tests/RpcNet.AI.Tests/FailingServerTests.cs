@@ -80,7 +80,7 @@ public sealed class FailingServerTests
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task Prompt_ThatTheServerRefuses_FailsAtOnceWithItsReason(Api api)
+    public async Task Prompt_ThatTheServerRefuses_FailsAtOnce(Api api)
     {
         await using var server = new ModelServer();
         await using var fleet = await Fleet.StartAsync(Clients.Chat(api, server.Address), new FunctionInvokingChatClient(Clients.Chat(api, server.Address)));
@@ -88,7 +88,7 @@ public sealed class FailingServerTests
         {
             var fault = await Assert.ThrowsAsync<RpcFaultException>(() => AskAsync(fleet.Chat, $"{i}{new string('x', ApiFormats.MaxPromptLength)}", streams: i % 2 == 0));
             Assert.Equal((RpcStatusCode.InvalidArgument, i + 1), (fault.Status, server.Requests.Count));
-            Assert.Contains("The prompt is too long.", fault.Message);
+            Assert.DoesNotContain("The prompt is too long.", fault.Message);
         }
     }
 
@@ -98,10 +98,10 @@ public sealed class FailingServerTests
     [InlineData("""{"object":"error","message":"Too long.","code":400}""")]
     [InlineData("""{"detail":"Too long."}""")]
     [InlineData("Too long.")]
-    public async Task Reason_InAnotherFormThanOpenAIs_ReachesTheCaller(string body)
+    public async Task Reason_InAnotherFormThanOpenAIs_ReachesTheCallerWithDetailedErrors(string body)
     {
         await using var server = new ModelServer { Change = (_, _) => new ServerReply(400, "application/json", [body]) };
-        await using var host = await ModelHost.StartAsync(Clients.Chat(Api.OpenAI, server.Address));
+        await using var host = await ModelHost.StartWithDetailsAsync(Clients.Chat(Api.OpenAI, server.Address));
         foreach (var streams in new[] { true, false })
         {
             var fault = await Assert.ThrowsAsync<RpcFaultException>(() => AskAsync(host.Client, "Hello", streams));
@@ -115,7 +115,7 @@ public sealed class FailingServerTests
     public async Task Key_ThatTheServerQuotes_StaysAtTheWorker(Api api)
     {
         await using var server = new ModelServer { Change = static (request, _) => ApiFormats.Error(request, 401, "Incorrect key: sk-secret") };
-        await using var host = await ModelHost.StartAsync(Clients.Chat(api, server.Address));
+        await using var host = await ModelHost.StartWithDetailsAsync(Clients.Chat(api, server.Address));
         var fault = await Assert.ThrowsAsync<RpcFaultException>(() => host.Client.GetResponseAsync("Hello"));
         Assert.Equal((RpcStatusCode.FailedPrecondition, 1), (fault.Status, server.Requests.Count));
         Assert.DoesNotContain("sk-secret", fault.Message);

@@ -78,7 +78,7 @@ public sealed class RealServerTests
     public async Task Prompt_LongerThanTheContext_FailsWithTheServersReason()
     {
         await using var server = await RealServer.StartLlamaCppAsync();
-        await using var host = await ModelHost.StartAsync(Clients.Chat(Api.OpenAI, server.Address));
+        await using var host = await ModelHost.StartWithDetailsAsync(Clients.Chat(Api.OpenAI, server.Address));
         var fault = await Assert.ThrowsAsync<RpcFaultException>(() => host.Client.GetResponseAsync(new string('x', 600)));
         Assert.Equal(RpcStatusCode.InvalidArgument, fault.Status);
         Assert.Contains("exceeds the available context size", fault.Message);
@@ -89,7 +89,7 @@ public sealed class RealServerTests
     {
         await using var server = await RealServer.StartLlamaCppAsync("--embeddings", "--pooling", "mean");
         await using var fleet = await Fleet.StartAsync();
-        await fleet.AddAsync(builder => builder.AddEmbeddingGenerator(
+        await fleet.AddAsync(builder => ModelHost.WithDetails(builder).AddEmbeddingGenerator(
             "tiny", _ => Clients.Embeddings(Api.OpenAI, server.Address), static o => o.MaxWait = TimeSpan.FromMilliseconds(500)));
         var calls = Enumerable.Range(0, 40).Select(i => fleet.Embeddings.GenerateAsync([new string('x', i == 7 ? 600 : 5)])).ToList();
 

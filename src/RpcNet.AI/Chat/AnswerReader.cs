@@ -89,7 +89,7 @@ internal sealed class AnswerReader(RpcChannel workers, ChatCall call, RpcCallOpt
         catch (RpcFaultException fault) when (_toolMayHaveRun && fault.Status is RpcStatusCode.Unavailable or RpcStatusCode.ResourceExhausted)
         {
             // These statuses would invite the caller to send the messages again.
-            throw WorkerTools.Abort(fault.Message, fault);
+            throw WorkerTools.Abort(fault);
         }
     }
 }

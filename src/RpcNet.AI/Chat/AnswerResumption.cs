@@ -20,6 +20,7 @@ internal sealed class AnswerResumption(ModelRequest request, ChatResponseUpdate 
     private bool _isFinished;
     private bool _isDeclined;
     private string _obstacle = "";
+    private Exception? _refusal;
     private string? _newMessageId;
 
     /// <exception cref="ModelException">The model has failed.</exception>
@@ -44,7 +45,7 @@ internal sealed class AnswerResumption(ModelRequest request, ChatResponseUpdate 
 
         if (!_isFinished)
         {
-            AILog.AnswerAborted(logger, name, _obstacle);
+            AILog.AnswerAborted(logger, name, _obstacle, _refusal);
             throw new RpcFaultException(
                 RpcStatusCode.Aborted,
                 $"The worker that generated this answer was lost, and the model '{name}' can't continue it: {_obstacle}. Send the messages again for a new answer.");
@@ -180,7 +181,9 @@ internal sealed class AnswerResumption(ModelRequest request, ChatResponseUpdate 
         }
         catch (Exception e) when (ContinuationProbe.IsRefusal(e))
         {
-            (isRefused, _obstacle) = (true, $"it refused the text so far ({e.Message})");
+            isRefused = true;
+            _obstacle = "it refused the text so far";
+            _refusal = e;
         }
 
         if (isRefused || (beginning.Length > 0 && text.StartsWith(beginning, StringComparison.Ordinal)))

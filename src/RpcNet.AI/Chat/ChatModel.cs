@@ -25,7 +25,7 @@ internal sealed class ChatModel(string name, IChatClient client, ChatModelOption
         var received = call.Answer is { } json ? AIJson.Read<ChatResponseUpdate>(json) : null;
         if (received?.Contents.Any(c => WorkerTools.MayRun(c, call.Functions)) == true)
         {
-            throw WorkerTools.Abort("The worker was lost.");
+            throw WorkerTools.Abort();
         }
 
         var request = new ModelRequest(client, _runner, call.ReadMessages(), call.ReadOptions(), cancellationToken);

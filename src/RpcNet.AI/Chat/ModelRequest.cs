@@ -25,12 +25,17 @@ internal sealed record ModelRequest(
     {
         var response = await Runner.RunAsync(
             token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupt.AtPause | Interrupt.AtTimeout, CancellationToken).ConfigureAwait(false);
-        return Providers.HasFailed(response)
-            ? throw new ModelException(
-                RpcStatusCode.Unavailable,
-                Remedy.Again,
-                $"Its server didn't finish the answer. {response.Messages.SelectMany(static m => m.Contents).OfType<ErrorContent>().LastOrDefault()?.Message}".TrimEnd())
-            : response;
+        foreach (var message in response.Messages)
+        {
+            ThrowIfFailure(message.Contents, message.RawRepresentation);
+        }
+
+        if (Providers.HasFailed(response))
+        {
+            throw CreateUnfinished(response.Messages.SelectMany(static m => m.Contents).OfType<ErrorContent>().LastOrDefault());
+        }
+
+        return response;
     }
 
     /// <summary>Ends without an exception only if the answer is whole.</summary>
@@ -42,6 +47,7 @@ internal sealed record ModelRequest(
         var updates = Runner.StreamAsync(token => Client.GetStreamingResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupt.AtPause, CancellationToken);
         await foreach (var update in updates.ConfigureAwait(false))
         {
+            ThrowIfFailure(update.Contents, update.RawRepresentation);
             isUnfinished = Providers.IsUnfinished(update, Runner.KeepsUpdates) ?? isUnfinished;
             isEmpty = false;
             var isMadeByClient = Runner.IsPlain && update.RawRepresentation is null;
@@ -59,7 +65,10 @@ internal sealed record ModelRequest(
 
         if (isUnfinished == true || (isEmpty && Providers.IsBehind(Client)))
         {
-            throw new ModelException(RpcStatusCode.Unavailable, Remedy.Again, "Its server ended the answer without a finish reason, so a part may be missing.");
+            throw new ModelException(RpcStatusCode.Unavailable, Remedy.Again, "Its server ended the answer without a finish reason, so a part may be missing.")
+            {
+                HasOwnMessage = true,
+            };
         }
 
         if (isUnfinished is null && !Runner.KeepsUpdates && Providers.IsBehind(Client))
@@ -68,6 +77,24 @@ internal sealed record ModelRequest(
             Runner.ReportUnknownEnd();
         }
     }
+
+    /// <summary>As a part of the answer, the text of a failure would reach the caller.</summary>
+    private static void ThrowIfFailure(IList<AIContent> contents, object? raw)
+    {
+        for (var i = 0; i < contents.Count; i++)
+        {
+            if (contents[i] is ErrorContent error && Providers.IsFailure(error, raw))
+            {
+                throw CreateUnfinished(error);
+            }
+        }
+    }
+
+    private static ModelException CreateUnfinished(ErrorContent? error) => new(
+        RpcStatusCode.Unavailable,
+        Remedy.Again,
+        $"Its server didn't finish the answer. {error?.Message}".TrimEnd(),
+        error?.RawRepresentation as Exception);
 
     /// <summary>Middleware may change what it gets, and the request may be made again.</summary>
     private List<ChatMessage> CopyMessages() => [.. Messages.Select(static message =>

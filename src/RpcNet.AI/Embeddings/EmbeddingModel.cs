@@ -122,6 +122,9 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
         var embeddings = await _runner.RunAsync(token => _generator.GenerateAsync(texts, options, token), Interrupt.AtPause, cancellationToken).ConfigureAwait(false);
         return embeddings.Count == texts.Length
             ? embeddings
-            : throw new ModelException(RpcStatusCode.Internal, Remedy.None, $"It returned {embeddings.Count} vectors for {texts.Length} texts.");
+            : throw new ModelException(RpcStatusCode.Internal, Remedy.None, $"It returned {embeddings.Count} vectors for {texts.Length} texts.")
+            {
+                HasOwnMessage = true,
+            };
     }
 }

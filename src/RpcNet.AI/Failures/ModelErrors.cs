@@ -50,7 +50,7 @@ internal static class ModelErrors
     }
 
     /// <summary>Returns the meaning of an HTTP error.</summary>
-    public static ModelException Of(HttpOutcome response, string message, Exception? cause)
+    public static ModelException Of(HttpOutcome response, string message, Exception? cause, bool isOwnMessage = false)
     {
         var (status, remedy) = response.Status switch
         {
@@ -63,11 +63,19 @@ internal static class ModelErrors
             _ => (RpcStatusCode.FailedPrecondition, Remedy.OtherWorker),
         };
 
-        // Servers quote the key that they refuse.
-        var reason = response.Status is 401 or 403 ? $"Its server refused the worker's credentials (HTTP {response.Status}). The worker's log has the details."
-            : response.Reason is { } own && !message.Contains(own, StringComparison.Ordinal) ? $"HTTP {response.Status}: {own}"
-            : message;
-        return new(status, remedy, Shorten(reason), cause) { Response = response };
+        if (response.Status is 401 or 403)
+        {
+            // Servers quote the key that they refuse, so not even detailed errors have their text.
+            var refusal = $"Its server refused the worker's credentials (HTTP {response.Status}). The worker's log has the details.";
+            return new(status, remedy, refusal, cause) { Response = response, HasOwnMessage = true };
+        }
+
+        if (response.Reason is { } reason && !message.Contains(reason, StringComparison.Ordinal))
+        {
+            return new(status, remedy, Shorten($"HTTP {response.Status}: {reason}"), cause) { Response = response };
+        }
+
+        return new(status, remedy, Shorten(message), cause) { Response = response, HasOwnMessage = isOwnMessage };
     }
 
     /// <summary>The exception and its causes. Of a client's several tries, the last one counts.</summary>

@@ -23,6 +23,9 @@ internal sealed class ModelException(RpcStatusCode status, Remedy remedy, string
 
     public Remedy Remedy => remedy;
 
+    /// <summary>Whether RpcNet has written the whole message. Any other text may have a secret, so only the log gets it.</summary>
+    public bool HasOwnMessage { get; init; }
+
     /// <summary>What the model's server has answered, if it has.</summary>
     public HttpOutcome? Response { get; init; }
 

@@ -101,24 +101,32 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
         }
     }
 
-    /// <summary>Logs a failure, and returns the caller's fault. It has the model's text, since that says what's wrong with a prompt.</summary>
+    /// <summary>Logs a failure, and returns its fault. The caller gets the model's text only if the server has detailed errors.</summary>
     public RpcFaultException Report(ModelException failure)
     {
         if (failure is not { InnerException: null, Response.RetryAfter: not null })
         {
-            AILog.ModelFailed(logger, name, failure.Status, failure.InnerException ?? failure);
+            AILog.ModelFailed(logger, name, failure.Status, failure.Message, failure.InnerException);
         }
 
-        return new RpcFaultException(failure.Status, $"The model '{name}' failed: {failure.Message}", innerException: failure.InnerException)
-        {
+        var message = $"The model '{name}' failed: {failure.Message}";
+        var answer = failure.Response is { } response ? $" with HTTP {response.Status}" : "";
+        return PublicFaults.CreateLogged(
+            failure.Status,
+            message,
+            publicMessage: failure.HasOwnMessage ? message : $"The model '{name}' failed{answer}. {PublicFaults.SeeLog}",
+            failure.InnerException,
+
             // A model that refuses a request for lack of room hasn't run it.
-            MayHaveExecuted = failure.Status != RpcStatusCode.ResourceExhausted,
-            Trailers = ModelRetries.Trailers(failure.Remedy, failure.Response?.RetryAfter),
-        };
+            mayHaveExecuted: failure.Status != RpcStatusCode.ResourceExhausted,
+            ModelRetries.Trailers(failure.Remedy, failure.Response?.RetryAfter));
     }
 
     private static ModelException Paused(HttpOutcome response, Exception? cause) => ModelErrors.Of(
-        response, $"Its server answered HTTP {response.Status}, and takes requests again in {Math.Ceiling(response.RetryAfter!.Value.TotalSeconds):0} s.", cause);
+        response,
+        $"Its server answered HTTP {response.Status}, and takes requests again in {Math.Ceiling(response.RetryAfter!.Value.TotalSeconds):0} s.",
+        cause,
+        isOwnMessage: true);
 
     private HttpWatch Begin(Interrupt interrupts, CancellationToken cancellationToken) =>
         _pause is { } pause && pause.Response.RetryAfter - time.GetElapsedTime(pause.Since) is { Ticks: > 0 } rest

@@ -69,6 +69,12 @@ internal static class Providers
         return response.AdditionalProperties?.GetValueOrDefault("Error") is { } error && Owns(error.GetType());
     }
 
+    /// <summary>Whether a content reports an exception or an error of the provider's server, rather than a part of the answer.</summary>
+    /// <param name="error">The content.</param>
+    /// <param name="raw">The RawRepresentation of its update or message.</param>
+    public static bool IsFailure(ErrorContent error, object? raw) =>
+        error.RawRepresentation is Exception || raw is Exception || (error.ErrorCode != "Refusal" && raw is not null && Owns(raw.GetType()));
+
     /// <summary>Whether an update only stands for an error in the stream. OllamaSharp makes an empty one of it, which would begin a new message.</summary>
     public static bool IsStreamError(ChatResponseUpdate update) =>
         update is { Role.Value: "unknown", Text: "", RawRepresentation: { } raw } && raw.GetType().FullName == "OllamaSharp.Models.Chat.ChatResponseStream";

@@ -5,8 +5,8 @@ namespace RpcNet.AI.Models;
 /// <summary>What workers log about their models; event ids 5000 … 5099.</summary>
 internal static partial class AILog
 {
-    [LoggerMessage(5000, LogLevel.Warning, "The model '{Model}' failed with the status {Status}")]
-    public static partial void ModelFailed(ILogger logger, string model, RpcStatusCode status, Exception exception);
+    [LoggerMessage(5000, LogLevel.Warning, "The model '{Model}' failed with the status {Status}: {Reason}")]
+    public static partial void ModelFailed(ILogger logger, string model, RpcStatusCode status, string reason, Exception? exception);
 
     [LoggerMessage(5001, LogLevel.Information, "The model '{Model}' continued an answer of a lost worker after {Characters} characters")]
     public static partial void AnswerContinued(ILogger logger, string model, int characters);
@@ -21,7 +21,7 @@ internal static partial class AILog
     public static partial void AnswerRepeated(ILogger logger, string model, int characters);
 
     [LoggerMessage(5004, LogLevel.Warning, "The model '{Model}' can't finish an answer of a lost worker, so its caller gets Aborted: {Reason}")]
-    public static partial void AnswerAborted(ILogger logger, string model, string reason);
+    public static partial void AnswerAborted(ILogger logger, string model, string reason, Exception? exception);
 
     [LoggerMessage(
         5005,

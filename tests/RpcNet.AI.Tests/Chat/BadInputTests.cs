@@ -9,9 +9,9 @@ namespace RpcNet.AI.Tests.Chat;
 public sealed class BadInputTests
 {
     [Fact]
-    public async Task Prompt_TooLongForTheModel_GivesTheModelsError()
+    public async Task Prompt_TooLongForTheModel_GivesTheModelsErrorWithDetailedErrors()
     {
-        await using var host = await ModelHost.StartAsync(new CountingModel("worker", TimeProvider.System));
+        await using var host = await ModelHost.StartWithDetailsAsync(new CountingModel("worker", TimeProvider.System));
         var fault = await FailAsync(host.Client, "100001");
         Assert.Equal(
             (RpcStatusCode.InvalidArgument, "The model 'small' failed: The prompt has 100001 tokens, but the context has 100000."), (fault.Status, fault.Message));

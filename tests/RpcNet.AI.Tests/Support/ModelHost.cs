@@ -19,6 +19,12 @@ internal sealed class ModelHost : IAsyncDisposable
     public static Task<ModelHost> StartAsync(IChatClient model, Action<ChatModelOptions>? configure = null) =>
         StartAsync(builder => builder.AddChatClient("small", _ => model, configure), static (services, target) => services.AddRpcChatClient(target));
 
+    public static Task<ModelHost> StartWithDetailsAsync(IChatClient model) => StartAsync(
+        builder => WithDetails(builder).AddChatClient("small", _ => model), static (services, target) => services.AddRpcChatClient(target));
+
+    /// <summary>Lets callers see the text of a model's error.</summary>
+    public static IRpcNetBuilder WithDetails(IRpcNetBuilder builder) => builder.Services.AddRpcNet(static o => o.Server.EnableDetailedErrors = true);
+
     public static async Task<ModelHost> StartAsync(Action<IRpcNetBuilder> configureWorker, Action<IServiceCollection, string> configureCaller)
     {
         var worker = await RpcTestHost.StartAsync(builder => configureWorker(builder.Services.AddRpcNet()));
