@@ -11,13 +11,14 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Lets gRPC clients in any language, and browsers, reach gRPC services that RpcNet serves.</summary>
 public static class RpcNetGrpcGatewayExtensions
 {
-    /// <summary>Forwards gRPC and gRPC-Web calls to a target's gRPC services, and answers health checks and reflection for them.</summary>
+    /// <summary>Forwards gRPC and gRPC-Web calls to a target's gRPC services, and answers health checks for them.</summary>
     /// <remarks>
     /// C# contracts and RpcNet's own services can't be reached. Servers authorize each caller by its own token, not by the gateway's
     /// certificate.
     /// <para>
     /// The application's own gRPC services take precedence over the gateway. Limits, compression providers and interceptors from
     /// <c>AddGrpc</c> also apply to the gateway. The first gateway answers health checks and reflection (v1 and v1alpha) for all gateways.
+    /// Outside Development, reflection needs <see cref="WithGrpcReflection"/>.
     /// </para>
     /// <para>
     /// When the memory budget is full, a large request gets Unavailable, and other calls get ResourceExhausted. Calls that still run after
@@ -57,4 +58,10 @@ public static class RpcNetGrpcGatewayExtensions
         sockets.MaxReadBufferSize = ReadAhead.Limit(sockets.MaxReadBufferSize);
         return GatewayEndpoints.Of(provider).Map(endpoints, factory.Create(target, configure), services);
     }
+
+    /// <summary>Lets gRPC's reflection describe a gateway's services outside Development too, to every caller that the gateway admits.</summary>
+    /// <param name="gateway">The builder that MapRpcGrpcGateway returned.</param>
+    /// <returns>The builder.</returns>
+    public static IEndpointConventionBuilder WithGrpcReflection(this IEndpointConventionBuilder gateway) =>
+        gateway.WithMetadata(GatewayRoute.ReflectionMark);
 }

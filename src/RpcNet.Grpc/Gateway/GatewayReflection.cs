@@ -13,13 +13,23 @@ internal static class GatewayReflection
     /// <summary>The services that the gateway answers itself.</summary>
     public static ServiceDescriptor[] StandardServices { get; } = [Health.Descriptor, V1.ServerReflection.Descriptor, V1Alpha.ServerReflection.Descriptor];
 
-    public static ServerServiceDefinition[] Bind(GatewayRoutes routes) =>
-        [V1.ServerReflection.BindService(new Current(routes)), V1Alpha.ServerReflection.BindService(new Alpha(routes))];
+    public static ServerServiceDefinition[] Bind(GatewayRoutes routes, bool isDevelopment) =>
+    [
+        V1.ServerReflection.BindService(new Current(routes, isDevelopment)),
+        V1Alpha.ServerReflection.BindService(new Alpha(routes, isDevelopment)),
+    ];
 
-    private static async Task<IEnumerable<ServiceDescriptor>> ListAsync(GatewayRoutes routes, ServerCallContext context)
+    private static async Task<IEnumerable<ServiceDescriptor>> ListAsync(GatewayRoutes routes, bool isDevelopment, ServerCallContext context)
     {
+        if (!isDevelopment && !routes.All.Any(static route => route.HasReflection))
+        {
+            const string Advice = "Reflection is off outside Development. To turn it on, add WithGrpcReflection() to the gateway.";
+            throw new RpcException(new Status(StatusCode.Unimplemented, Advice));
+        }
+
+        var visible = await routes.FindVisibleAsync(context.GetHttpContext()).ConfigureAwait(false);
         List<ServiceDescriptor> services = [.. StandardServices];
-        foreach (var route in await routes.FindVisibleAsync(context.GetHttpContext()).ConfigureAwait(false))
+        foreach (var route in visible.Where(route => isDevelopment || route.HasReflection))
         {
             var listings = await route.Catalog.ListAsync(context.CancellationToken).ConfigureAwait(false);
             services.AddRange(listings.SelectMany(static l => l.Value.Services).Where(s => ReferenceEquals(routes.Find(s.FullName), route)));
@@ -29,17 +39,19 @@ internal static class GatewayReflection
         return services.GroupBy(static s => s.FullName).Select(static versions => versions.MaxBy(static s => s.Methods.Count)!).OrderBy(static s => s.FullName, StringComparer.Ordinal);
     }
 
-    private sealed class Current(GatewayRoutes routes) : V1.ServerReflection.ServerReflectionBase
+    private sealed class Current(GatewayRoutes routes, bool isDevelopment) : V1.ServerReflection.ServerReflectionBase
     {
         public override async Task ServerReflectionInfo(
             IAsyncStreamReader<V1.ServerReflectionRequest> requestStream, IServerStreamWriter<V1.ServerReflectionResponse> responseStream, ServerCallContext context) =>
-            await new ReflectionV1ServiceImpl(await ListAsync(routes, context).ConfigureAwait(false)).ServerReflectionInfo(requestStream, responseStream, context).ConfigureAwait(false);
+            await new ReflectionV1ServiceImpl(await ListAsync(routes, isDevelopment, context).ConfigureAwait(false))
+                .ServerReflectionInfo(requestStream, responseStream, context).ConfigureAwait(false);
     }
 
-    private sealed class Alpha(GatewayRoutes routes) : V1Alpha.ServerReflection.ServerReflectionBase
+    private sealed class Alpha(GatewayRoutes routes, bool isDevelopment) : V1Alpha.ServerReflection.ServerReflectionBase
     {
         public override async Task ServerReflectionInfo(
             IAsyncStreamReader<V1Alpha.ServerReflectionRequest> requestStream, IServerStreamWriter<V1Alpha.ServerReflectionResponse> responseStream, ServerCallContext context) =>
-            await new ReflectionServiceImpl(await ListAsync(routes, context).ConfigureAwait(false)).ServerReflectionInfo(requestStream, responseStream, context).ConfigureAwait(false);
+            await new ReflectionServiceImpl(await ListAsync(routes, isDevelopment, context).ConfigureAwait(false))
+                .ServerReflectionInfo(requestStream, responseStream, context).ConfigureAwait(false);
     }
 }

@@ -18,6 +18,12 @@ internal sealed record GatewayRoute(TargetCatalog Catalog, Forwarder Forwarder, 
     /// <summary>The metadata of its endpoint, with the application's conventions.</summary>
     public IList<object> Metadata { get; set; } = [];
 
+    /// <summary>Whether the application lets reflection describe its services in every environment.</summary>
+    public bool HasReflection => Metadata.Contains(ReflectionMark);
+
+    /// <summary>The metadata that WithGrpcReflection adds.</summary>
+    public static object ReflectionMark { get; } = new();
+
     public static bool IsOfRpcNet(string service) => service.StartsWith("rpcnet.", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether the endpoint would admit a request that has come through another gateway's endpoint.</summary>

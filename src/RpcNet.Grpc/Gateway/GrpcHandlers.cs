@@ -52,7 +52,8 @@ internal sealed class GrpcHandlers
         var own = Build(container, DefineForwarding());
         _byKind = [.. Enum.GetValues<RpcMethodKind>().Select(kind => own[$"/{Own}/{kind}"])];
         _refuse = own[$"/{Own}/{Refuse}"];
-        _standard = Build(container, [Health.BindService(new GatewayHealth(routes, time, lifetime.ApplicationStopping)), .. GatewayReflection.Bind(routes)]);
+        var reflection = GatewayReflection.Bind(routes, application.GetRequiredService<IHostEnvironment>().IsDevelopment());
+        _standard = Build(container, [Health.BindService(new GatewayHealth(routes, time, lifetime.ApplicationStopping)), .. reflection]);
     }
 
     public static bool IsStandard(string service) => GatewayReflection.StandardServices.Any(s => s.FullName == service);

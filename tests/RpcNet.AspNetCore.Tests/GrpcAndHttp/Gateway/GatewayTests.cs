@@ -165,6 +165,38 @@ public sealed class GatewayTests
         return channel.CreateCallInvoker().AsyncUnaryCall(new Method<byte[], byte[]>(MethodType.Unary, service, name, bytes, bytes), null, default, request).ResponseAsync;
     }
 
+    [Theory(Timeout = Limit)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reflection_InProduction_DescribesOnlyGatewaysThatAskForIt(bool asks)
+    {
+        await using var deployment = await new Deployment
+        {
+            Environment = Environments.Production,
+            Serve = static rpc => rpc.AddGrpcService<GrpcProbe>().AddGrpcService<GrpcSecond>(),
+            MapWorker = static _ => { },
+            MapFront = app =>
+            {
+                app.MapRpcGrpcGateway(Deployment.Target);
+                var second = app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Second");
+                if (asks)
+                {
+                    second.WithGrpcReflection();
+                }
+            },
+        }.StartAsync();
+        if (asks)
+        {
+            Assert.Equal(["doors.v1.Second"], await ListAsync(deployment));
+            return;
+        }
+
+        using var current = new ServerReflection.ServerReflectionClient(deployment.Front.Grpc).ServerReflectionInfo();
+        await FailsAsync(StatusCode.Unimplemented, current.ResponseStream.MoveNext());
+        using var alpha = new global::Grpc.Reflection.V1Alpha.ServerReflection.ServerReflectionClient(deployment.Front.Grpc).ServerReflectionInfo();
+        await FailsAsync(StatusCode.Unimplemented, alpha.ResponseStream.MoveNext());
+    }
+
     private static async Task<ServerReflectionResponse> ReflectAsync(Deployment deployment, ServerReflectionRequest request)
     {
         using var call = new ServerReflection.ServerReflectionClient(deployment.Front.Grpc).ServerReflectionInfo();
