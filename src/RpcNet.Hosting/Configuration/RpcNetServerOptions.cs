@@ -99,11 +99,11 @@ public sealed class RpcNetServerOptions
 
     /// <summary>
     /// Whether clients prefer other servers while one of the application's health checks is unhealthy. If no server is
-    /// healthy, all get calls. HealthCheckPublisherOptions says which checks run, and how often. Turn it on if one replica
-    /// can lose a dependency that the others still have.
+    /// healthy, all get calls. HealthCheckPublisherOptions says which checks run, and how often. Turn it off if the checks
+    /// must run only when an endpoint asks for them.
     /// </summary>
-    /// <value>Default false.</value>
-    public bool FollowHealthChecks { get; set; }
+    /// <value>Default true.</value>
+    public bool FollowHealthChecks { get; set; } = true;
 
     /// <summary>The most calls in flight on one connection. It isn't a setting: tests lower it, so that few calls fill a connection.</summary>
     internal int MaxCallsPerConnection { get; set; } = new RpcLimits().CallsPerConnection;

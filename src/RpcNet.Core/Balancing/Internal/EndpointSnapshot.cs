@@ -16,7 +16,7 @@ internal sealed class EndpointSnapshot
     /// <param name="stateOf">Returns an endpoint's state in this target.</param>
     /// <param name="warmingSince">Returns the timestamp at which an endpoint's slow start began; null if it's over.</param>
     public EndpointSnapshot(RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf, Func<RpcEndpoint, long?> warmingSince)
-        : this(all, stateOf, warmingSince, FindAvoided(all, stateOf))
+        : this(all, stateOf, warmingSince, FindAvoided(all, stateOf, warmingSince))
     {
         if (Avoided.Length > 0)
         {
@@ -74,7 +74,7 @@ internal sealed class EndpointSnapshot
     /// <summary>The endpoints to use after a call has tried all candidates.</summary>
     public EndpointSet LastResort { get; }
 
-    /// <summary>The unhealthy endpoints, which are only a last resort. Empty unless a healthy endpoint is ready.</summary>
+    /// <summary>The unhealthy endpoints, which are only a last resort. Empty unless an endpoint is known to be healthy.</summary>
     public RpcEndpoint[] Avoided { get; }
 
     /// <summary>The candidates that aren't warming up; null if that's all or none of them.</summary>
@@ -102,10 +102,18 @@ internal sealed class EndpointSnapshot
         return isCanary ? sides.Canary : sides.Stable;
     }
 
-    private static RpcEndpoint[] FindAvoided(RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf)
+    private static RpcEndpoint[] FindAvoided(
+        RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf, Func<RpcEndpoint, long?> warmingSince)
     {
-        var hasHealthy = Array.Exists(all, e => !e.IsUnhealthy && stateOf(e) == RpcEndpointState.Ready);
-        return hasHealthy ? Array.FindAll(all, static e => e.IsUnhealthy) : [];
+        var unhealthy = Array.FindAll(all, static e => e.IsUnhealthy);
+        var healthy = all.Where(e => !e.IsUnhealthy && stateOf(e) == RpcEndpointState.Ready);
+        if (Array.Exists(unhealthy, e => warmingSince(e) is null))
+        {
+            // A newer server may not have run its checks yet. If they fail everywhere, it would get all calls while it's cold.
+            healthy = healthy.Where(e => warmingSince(e) is null);
+        }
+
+        return healthy.Any() ? unhealthy : [];
     }
 
     private Sides Split(CanaryRule rule)

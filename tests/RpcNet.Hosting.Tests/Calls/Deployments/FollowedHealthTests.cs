@@ -49,6 +49,31 @@ public sealed class FollowedHealthTests : TargetTests
     }
 
     [Theory]
+    [InlineData(TargetKind.Cluster, true)]
+    [InlineData(TargetKind.Cluster, false)]
+    [InlineData(TargetKind.Director, true)]
+    public async Task NewServer_AmongUnhealthyOnes_GetsAllCallsOnlyOnceItHasRunItsChecks(TargetKind kind, bool failsToo)
+    {
+        await using var d = await Deployment.StartAsync(1, Follow);
+        var client = d.Client(kind);
+        await CallAsync(d, client);
+        await BreakAsync(d, First);
+        await d.AdvanceAsync(10);
+        var added = d.Add(Deployment.Role);
+        Follow(added);
+        added.After += static builder => builder.Services.Configure<HealthCheckPublisherOptions>(static o => o.Delay = TimeSpan.FromSeconds(5));
+        _isBroken[failsToo ? Second : First] = true;
+        await d.StartAsync(added);
+        await d.AdvanceAsync(2);
+
+        Assert.Equal([First, Second], await CallAsync(d, client));
+
+        await d.AdvanceAsync(12);
+        string[] expected = failsToo ? [First, Second] : [Second];
+        Assert.Equal(expected, await CallAsync(d, client));
+    }
+
+    [Theory]
     [MemberData(nameof(Several))]
     [Tier(Tier.CI)]
     public async Task Server_Unhealthy_GetsNoKeysHedgesOrWaitingJobs_UntilItsTheLast(TargetKind kind)
@@ -160,7 +185,6 @@ public sealed class FollowedHealthTests : TargetTests
 
     private void Follow(Replica worker) => worker.After += builder =>
     {
-        builder.Configuration["RpcNet:Server:FollowHealthChecks"] = "true";
         builder.Services.Configure<HealthCheckPublisherOptions>(static o => o.Delay = o.Period = TimeSpan.FromSeconds(1));
         builder.Services.AddHealthChecks().AddRpcNet().AddCheck(
             "redis", () => _isBroken.ContainsKey(worker.Name) ? HealthCheckResult.Unhealthy() : HealthCheckResult.Healthy());
