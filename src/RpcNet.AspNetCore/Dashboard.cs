@@ -37,17 +37,17 @@ internal sealed class Dashboard
     public static IEndpointConventionBuilder Map(
         IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect = null)
     {
-        var environment = endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>();
+        var access = new DashboardAccess(endpoints.ServiceProvider);
         var dashboard = new Lazy<Dashboard>(() => new Dashboard(admin(), connect, endpoints.ServiceProvider));
         var group = endpoints.MapGroup(pattern);
         group.WithDisplayName("RpcNet dashboard");
         group.ExcludeFromDescription();
-        group.MapMethods("", [HttpMethods.Get, HttpMethods.Head], Guard(environment, SendIndexAsync));
-        group.MapMethods("{file}", [HttpMethods.Get, HttpMethods.Head], Guard(environment, static context => PageFiles.SendAsync(context, (string)context.GetRouteValue("file")!)));
-        group.MapGet("stream", Guard(environment, context => dashboard.Value.StreamAsync(context)));
-        group.MapPost("actions", Guard(environment, context => dashboard.Value.ApplyAsync(context)));
-        group.MapGet("services", Guard(environment, context => dashboard.Value._calls.DescribeAsync(context)));
-        group.MapPost("calls", Guard(environment, context => dashboard.Value._calls.CallAsync(context)));
+        group.MapMethods("", [HttpMethods.Get, HttpMethods.Head], Guard(access, SendIndexAsync)).WithMetadata(access);
+        group.MapMethods("{file}", [HttpMethods.Get, HttpMethods.Head], Guard(access, static context => PageFiles.SendAsync(context, (string)context.GetRouteValue("file")!)));
+        group.MapGet("stream", Guard(access, context => dashboard.Value.StreamAsync(context)));
+        group.MapPost("actions", Guard(access, context => dashboard.Value.ApplyAsync(context)));
+        group.MapGet("services", Guard(access, context => dashboard.Value._calls.DescribeAsync(context)));
+        group.MapPost("calls", Guard(access, context => dashboard.Value._calls.CallAsync(context)));
         return group;
     }
 
@@ -66,24 +66,15 @@ internal sealed class Dashboard
     }
 
     /// <summary>Refuses requests from those who may not, and those that another site has sent.</summary>
-    private static RequestDelegate Guard(IHostEnvironment environment, RequestDelegate next) => async context =>
+    private static RequestDelegate Guard(DashboardAccess access, RequestDelegate next) => context =>
     {
         PageHeaders.Add(context.Response);
-        var problem = LocalDevelopment.Refuse(context, environment);
-        if (problem is null && HttpMethods.IsPost(context.Request.Method) && !PageHeaders.IsFromPage(context.Request))
+        if (HttpMethods.IsPost(context.Request.Method) && !PageHeaders.IsFromPage(context.Request))
         {
-            problem = $"Only the page itself can ask for changes. It sends the header {PageHeaders.Change}: 1.";
+            return DashboardAccess.RefuseAsync(context, $"Only the page itself can ask for changes. It sends the header {PageHeaders.Change}: 1.");
         }
 
-        if (problem is null)
-        {
-            await next(context).ConfigureAwait(false);
-            return;
-        }
-
-        context.Response.StatusCode = StatusCodes.Status403Forbidden;
-        context.Response.ContentType = "text/plain; charset=utf-8";
-        await context.Response.WriteAsync(problem, context.RequestAborted).ConfigureAwait(false);
+        return access.HandleAsync(context, next);
     };
 
     private async Task StreamAsync(HttpContext context)

@@ -14,8 +14,8 @@ public static class RpcNetDashboardExtensions
     /// Serves a page that shows the whole cluster live, as this member sees it: members, calls and events. Its users can drain and evict members.
     /// </summary>
     /// <remarks>
-    /// Say who may use it, with <c>RequireAuthorization</c> for example. Otherwise it's open only to browsers on the same machine and only in the
-    /// environment Development. It costs nothing while nobody has it open.
+    /// Say who may use it, with <c>RequireAuthorization</c> for example. Otherwise it works only in the environment Development, with the
+    /// secret address that the application logs at its start. It costs nothing while nobody has it open.
     /// </remarks>
     /// <param name="endpoints">The application.</param>
     /// <param name="pattern">The page's path.</param>

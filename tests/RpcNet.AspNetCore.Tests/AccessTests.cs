@@ -5,11 +5,14 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RpcNet.AspNetCore.Tests.Support;
+using RpcNet.Hosting.Tests.Support;
 
 namespace RpcNet.AspNetCore.Tests;
 
@@ -19,32 +22,62 @@ public sealed class AccessTests
     private static readonly string[] Paths = ["rpcnet/", "rpcnet/main.js", "rpcnet/stream"];
 
     private readonly FakeAdmin _admin = new();
+    private readonly LogCollector _log = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Development_OnTheSameMachine_IsOpen()
+    public async Task Development_WithTheLoggedAddress_IsOpenToOneBrowser()
     {
         await using var host = await StartAsync();
-        var page = await host.Client.GetAsync(new Uri("rpcnet/", UriKind.Relative), Token);
-        Assert.Equal(HttpStatusCode.OK, page.StatusCode);
+        var address = Assert.Single(LoggedAddresses());
+        var page = await host.Client.GetAsync(address, Token);
+        Assert.Equal((HttpStatusCode.OK, $"{host.Address}rpcnet/"), (page.StatusCode, page.RequestMessage!.RequestUri!.ToString()));
         Assert.Contains("<title>RpcNet cluster</title>", await page.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
         Assert.Contains("default-src 'none'", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await ActAsync(host, "drain", ("X-RpcNet-Dashboard", "1"))).StatusCode);
+
+        using var other = new HttpClient();
+        Assert.Equal(HttpStatusCode.Forbidden, (await other.GetAsync(address, Token)).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await other.GetAsync(LoggedAddresses()[1], Token)).StatusCode);
     }
 
-    /// <summary>A website can give its own name the address 127.0.0.1, and then read what it finds there.</summary>
+    /// <summary>These requests come from this machine and have no sign of a proxy, like those through a tunnel.</summary>
     [Theory]
-    [InlineData("Host", "rebound.example")]
-    [InlineData("Host", "localhost.example")]
-    [InlineData("X-Forwarded-For", "10.0.0.7")]
-    [InlineData("Forwarded", "for=10.0.0.7")]
-    public async Task Development_FromElsewhere_IsRefusedWithAdvice(string header, string value)
+    [InlineData("")]
+    [InlineData("?token=")]
+    [InlineData("?token=guess")]
+    public async Task Development_WithoutTheSecret_IsRefusedOnEveryRoute(string query)
     {
         await using var host = await StartAsync();
-        foreach (var path in Paths)
+        var endpoints = host.Services.GetRequiredService<EndpointDataSource>().Endpoints.Cast<RouteEndpoint>().ToList();
+        Assert.Equal(6, endpoints.Count);
+        foreach (var endpoint in endpoints)
         {
-            await AssertRefusedAsync(host, path, "answers only browsers on the same machine", (header, value));
+            var method = new HttpMethod(endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]);
+            var path = endpoint.RoutePattern.RawText!.Replace("{file}", "main.js", StringComparison.Ordinal);
+            using var request = new HttpRequestMessage(method, path + query) { Content = JsonContent.Create(new { action = "evict", member = "a" }) };
+            var response = await SendAsync(host, request, [("X-RpcNet-Dashboard", "1")]);
+            Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+            Assert.Contains("event 6005", await response.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
         }
+
+        Assert.Empty(_admin.Actions);
+    }
+
+    [Fact]
+    public async Task Development_InGroups_LogsTheAddressOnlyOfADashboardWithoutAuthorization()
+    {
+        await using var host = await WebHost.StartAsync(
+            builder => builder.Logging.AddProvider(_log),
+            app =>
+            {
+                Dashboard.Map(app.MapGroup("/tools"), "/cluster", () => _admin);
+                Dashboard.Map(app.MapGroup("/open").AllowAnonymous(), "/cluster", () => _admin);
+            });
+        var address = Assert.Single(LoggedAddresses());
+        Assert.Equal("/tools/cluster/", address.AbsolutePath);
+        Assert.Equal(HttpStatusCode.OK, (await host.Client.GetAsync(address, Token)).StatusCode);
     }
 
     [Fact]
@@ -55,6 +88,8 @@ public sealed class AccessTests
         {
             await AssertRefusedAsync(host, path, "nobody has said who may use it");
         }
+
+        Assert.Empty(LoggedAddresses());
     }
 
     [Fact]
@@ -78,7 +113,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Change_FromAnotherSite_IsRefused()
     {
-        await using var host = await StartAsync();
+        await using var host = await OpenAsync();
         Assert.Equal(HttpStatusCode.Forbidden, (await ActAsync(host, "evict")).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await ActAsync(host, "evict", ("X-RpcNet-Dashboard", "1"), ("Sec-Fetch-Site", "cross-site"))).StatusCode);
         Assert.Empty(_admin.Actions);
@@ -89,7 +124,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Change_ThatFails_IsExplained()
     {
-        await using var host = await StartAsync();
+        await using var host = await OpenAsync();
         var unknown = await ActAsync(host, "explode", ("X-RpcNet-Dashboard", "1"));
         Assert.Equal(HttpStatusCode.Conflict, unknown.StatusCode);
         Assert.Contains("Use drain, resume or evict", await unknown.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
@@ -105,7 +140,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Calls_WhereTheDashboardCantMakeThem_AreRefusedWithAdvice()
     {
-        await using var host = await StartAsync();
+        await using var host = await OpenAsync();
         var described = await host.Client.GetFromJsonAsync<JsonElement>(new Uri("rpcnet/services?member=worker-1", UriKind.Relative), Token);
         Assert.Contains("Run 'rpcnet dashboard'", described.GetProperty("problem").GetString(), StringComparison.Ordinal);
 
@@ -169,9 +204,19 @@ public sealed class AccessTests
         return await host.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token);
     }
 
+    private Uri[] LoggedAddresses() => [.. _log.Entries.Where(static e => e.Id.Id == 6005).Select(static e => new Uri(e.Text.Split(' ')[^1]))];
+
+    private async Task<WebHost> OpenAsync()
+    {
+        var host = await StartAsync();
+        (await host.Client.GetAsync(LoggedAddresses()[0], Token)).EnsureSuccessStatusCode();
+        return host;
+    }
+
     private Task<WebHost> StartAsync(Action<IEndpointConventionBuilder>? configure = null, string? environment = null) => WebHost.StartAsync(
-        static builder =>
+        builder =>
         {
+            builder.Logging.AddProvider(_log);
             builder.Services.AddAuthentication("Header").AddScheme<AuthenticationSchemeOptions, HeaderAuthentication>("Header", null);
             builder.Services.AddAuthorization(static o => o.AddPolicy("Operators", static p => p.RequireUserName("alice")));
         },

@@ -15,7 +15,7 @@ public sealed class AgentTests(Browser browser)
     public async Task Agent_WhileConnected_IsShownAsTextAndCanBeCalled()
     {
         await using var hub = await WebHost.StartAsync(
-            static b => b.Services.AddRpcNet().AcceptAgents(), static a => a.MapRpcNetDashboard());
+            static b => b.Services.AddRpcNet().AcceptAgents(), static a => a.MapRpcNetDashboard().AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{hub.Address}rpcnet");
         var page = tab.Page;
         await Expect(page.Locator("#summary")).ToContainTextAsync("1 member");
@@ -49,7 +49,7 @@ public sealed class AgentTests(Browser browser)
     public async Task Page_With2000Agents_ShowsTheFirstAndFindsTheOthers()
     {
         var admin = new FakeAdmin();
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         var rows = tab.Page.Locator("#agents-rows tr");
         var agents = Enumerable.Range(0, 2000).Select(CreateAgent).ToList();

@@ -26,7 +26,7 @@ public sealed class ConsoleTests(Browser browser)
     [Fact(Timeout = 120_000)]
     public async Task Numbers_KeepTheirDigits_AndOptionalArgumentsTheirDefaults()
     {
-        await using var host = await WebHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IPayments>(new Payments()).AddCluster(), static app => app.MapRpcNetDashboard());
+        await using var host = await WebHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IPayments>(new Payments()).AddCluster(), static app => app.MapRpcNetDashboard().AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet");
         var page = tab.Page;
         await page.Locator("#console").ScrollIntoViewIfNeededAsync();

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using RpcNet.AspNetCore.Tests.Support;
 
 namespace RpcNet.AspNetCore.Tests;
@@ -8,7 +9,7 @@ public sealed class FeedTests : IAsyncLifetime
     private readonly FakeAdmin _admin = new();
     private WebHost _host = null!;
 
-    public async ValueTask InitializeAsync() => _host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));
+    public async ValueTask InitializeAsync() => _host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin).AllowAnonymous());
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
@@ -87,7 +88,7 @@ public sealed class FeedTests : IAsyncLifetime
     [Fact(Timeout = 60_000)]
     public async Task Server_ThatStops_EndsTheStreams()
     {
-        var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));
+        var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin).AllowAnonymous());
         await using var news = await News.OpenAsync(host.Client);
         var ended = news.EndAsync();
         await host.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
@@ -17,7 +18,7 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
     [Tier(Tier.Nightly)]
     public async Task Page_With500Members_KeepsUpAndPatchesOnlyWhatHasChanged()
     {
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin).AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         var members = Enumerable.Range(0, Members).Select(static i => FakeAdmin.Member($"worker-{i}", $"eu-{i % 3}")).ToList();
         _admin.Send(FakeAdmin.Update(members));

@@ -1,7 +1,11 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Playwright;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Balancing;
 using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Tests.Support;
 using static Microsoft.Playwright.Assertions;
 
 namespace RpcNet.AspNetCore.Tests;
@@ -10,6 +14,18 @@ namespace RpcNet.AspNetCore.Tests;
 [Tier(Tier.CI)]
 public sealed class PageTests(Browser browser)
 {
+    [Fact(Timeout = 120_000)]
+    public async Task Page_AtTheLoggedAddress_GetsItsFilesAndItsFeed()
+    {
+        var log = new LogCollector();
+        await using var host = await WebHost.StartAsync(
+            builder => builder.Logging.AddProvider(log).Services.AddRpcNet().AddCluster(static o => o.NodeId = "alone"),
+            static app => app.MapRpcNetDashboard());
+        await using var tab = await browser.OpenAsync(log.Entries.Single(static e => e.Id.Id == 6005).Text.Split(' ')[^1]);
+        await Expect(tab.Row("alone")).ToHaveAttributeAsync("data-state", "alive");
+        Assert.Equal($"{host.Address}rpcnet/", tab.Page.Url);
+    }
+
     [Fact(Timeout = 120_000)]
     public async Task Worker_Killed_IsSeenLive()
     {
@@ -85,7 +101,7 @@ public sealed class PageTests(Browser browser)
     {
         var admin = new FakeAdmin();
         var holder = FakeAdmin.Member("a") with { Singletons = [new() { Name = "Nightly", FencingNumber = 7 }] };
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         admin.Send(FakeAdmin.Update(holder, FakeAdmin.Member("b") with { Singletons = [new() { Name = "Nightly", Obstacle = "it's draining" }] }));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await Expect(tab.Page.Locator("#singletons")).ToHaveTextAsync("Singletons: Nightly on a.");
@@ -106,7 +122,7 @@ public sealed class PageTests(Browser browser)
         var admin = new FakeAdmin();
         var healthy = FakeAdmin.Member("b") with { Tags = new() { ["role"] = "worker" } };
         var broken = healthy with { Tags = new(healthy.Tags) { ["rpcnet.unhealthy"] = "redis" } };
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a") with { Tags = healthy.Tags }, broken) with { Events = [Change(-20, healthy)] });
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await Expect(tab.Row("b")).ToHaveAttributeAsync("data-state", "unhealthy");
@@ -138,7 +154,7 @@ public sealed class PageTests(Browser browser)
     public async Task Timeline_Dragged_ShowsTheMembersAsTheyWere()
     {
         var (admin, now) = (new FakeAdmin(), DateTimeOffset.UtcNow);
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a"), FakeAdmin.Member("c") with { IsDraining = true, Tags = new() { ["draining"] = "true" } }) with
         {
             Events =
@@ -202,7 +218,7 @@ public sealed class PageTests(Browser browser)
     public async Task Slider_MovedBackFromAnEventBeforeThePageIsDrawn_ShowsTheTimeBeforeIt(int millisecondsLater)
     {
         var admin = new FakeAdmin();
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         var time = DateTimeOffset.UtcNow.AddMinutes(-10);
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a"), FakeAdmin.Member("b")) with
         {
@@ -233,7 +249,7 @@ public sealed class PageTests(Browser browser)
     public async Task Keyboard_Alone_FindsAndDrainsAMember()
     {
         var admin = new FakeAdmin();
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         admin.Send(FakeAdmin.Update(Enumerable.Range(1, 30).Select(static i => FakeAdmin.Member($"worker-{i}"))));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await Expect(tab.Row("worker-30")).ToBeAttachedAsync();

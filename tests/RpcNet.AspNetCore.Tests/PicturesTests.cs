@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using RpcNet.AspNetCore.Tests.Support;
@@ -25,7 +26,7 @@ public sealed class PicturesTests(Browser browser)
         var (admin, shop) = (new FakeAdmin(), new Shop(DateTimeOffset.UtcNow));
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("worker-1")),
-            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, _) => new(ConnectToItself(app.Services))));
+            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, _) => new(ConnectToItself(app.Services))).AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/", new()
         {
             ViewportSize = new() { Width = width, Height = height },
@@ -62,7 +63,7 @@ public sealed class PicturesTests(Browser browser)
     {
         const string Method = "documents.v1.Documents/RenderThumbnails";
         var admin = new FakeAdmin();
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin).AllowAnonymous());
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         var calls = new MethodTraffic
         {

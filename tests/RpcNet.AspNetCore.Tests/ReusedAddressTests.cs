@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Hosting;
@@ -13,7 +14,7 @@ public sealed class ReusedAddressTests
         var admin = new FakeAdmin();
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("stranger")),
-            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, token) => ConnectToItselfAsync(app.Services, token)));
+            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, token) => ConnectToItselfAsync(app.Services, token)).AllowAnonymous());
         await using var news = await News.OpenAsync(host.Client);
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a") with { Address = "127.0.0.1:1", NamesItself = true }));
         await news.NextAsync();

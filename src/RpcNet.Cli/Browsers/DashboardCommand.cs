@@ -45,16 +45,27 @@ internal static class DashboardCommand
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IAdminService>(new ClusterAdmin(client));
         builder.Services.AddSingleton(new MemberConnector(ConnectAsync));
+        var isFirst = true;
+        builder.Services.AddSingleton(new DashboardPrinter(Print));
         var application = builder.Build();
         await using var stopping = application.ConfigureAwait(false);
-        var gate = new BrowserGate(next => console.Error.Verbatim().WriteLine($"For another browser: {AddressOf(application, next)}"));
-        application.Use((context, next) => gate.HandleAsync(context, next));
         application.UseRouting();
-        application.MapRpcNetDashboard("/").AllowAnonymous();
+        application.MapRpcNetDashboard("/");
         await application.StartAsync(cancellationToken).ConfigureAwait(false);
-        await console.Error.WriteLineAsync("Open this address in a browser. Ctrl+C ends the dashboard.").ConfigureAwait(false);
-        await console.Output.Verbatim().WriteLineAsync(AddressOf(application, gate.Token)).ConfigureAwait(false);
         await application.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
+
+        void Print(string address)
+        {
+            if (!isFirst)
+            {
+                console.Error.Verbatim().WriteLine($"For another browser: {address}");
+                return;
+            }
+
+            isFirst = false;
+            console.Error.WriteLine("Open this address in a browser. Ctrl+C ends the dashboard.");
+            console.Output.Verbatim().WriteLine(address);
+        }
 
         async ValueTask<MemberChannel> ConnectAsync(string address, CancellationToken token)
         {
@@ -62,6 +73,4 @@ internal static class DashboardCommand
             return new MemberChannel(connection.Channel, connection);
         }
     }
-
-    private static string AddressOf(WebApplication application, string token) => $"{application.Urls.Single()}/?token={token}";
 }

@@ -52,7 +52,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             if (id == "director")
             {
-                app.MapRpcNetDashboard();
+                app.MapRpcNetDashboard().AllowAnonymous();
             }
         });
 

@@ -30,7 +30,7 @@ internal static class Packages
         builder.Services.AddRpcChatClient("cluster:model=echo");
         await using var web = builder.Build();
         web.UseRpcProblemDetails();
-        web.MapRpcNetDashboard();
+        web.MapRpcNetDashboard().AllowAnonymous();
         web.MapRpcNetWebSocket("/rpc");
         web.MapGet("/read", (RequestDelegate)(async http => await http.Response.WriteAsync(await web.Get<IVault>().ReadAsync())));
         web.MapGet("/erase", (RequestDelegate)(async _ => await web.Get<IVault>().EraseAsync()));

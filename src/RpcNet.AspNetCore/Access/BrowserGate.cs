@@ -2,13 +2,15 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 
-namespace RpcNet.Cli.Browsers;
+namespace RpcNet.AspNetCore.Access;
 
 /// <summary>
-/// Lets only browsers in that were opened with an address that the tool has printed. Other users of the machine reach the port too, and don't know it.
+/// Lets only browsers in that were opened with a printed address. Other users of the machine, websites and the far end of a tunnel
+/// reach the port too, but don't know that address.
 /// </summary>
+/// <param name="refusal">Tells other browsers where the address is printed.</param>
 /// <param name="onUsed">Gets the next token when one was used.</param>
-internal sealed class BrowserGate(Action<string> onUsed)
+internal sealed class BrowserGate(string refusal, Action<string> onUsed)
 {
     private const string Parameter = "token";
 
@@ -27,7 +29,9 @@ internal sealed class BrowserGate(Action<string> onUsed)
         var isKnown = IsEqual(request.Cookies[cookie], _secret);
         if (!isKnown && TryUse(request.Query[Parameter]))
         {
-            response.Cookies.Append(cookie, _secret, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Strict });
+            // Without a path, the cookie belongs to the folder of the address as the browser sees it, whatever a proxy has removed.
+            var options = new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Strict, Path = null, IsEssential = true };
+            response.Cookies.Append(cookie, _secret, options);
             isKnown = true;
         }
 
@@ -35,7 +39,8 @@ internal sealed class BrowserGate(Action<string> onUsed)
         {
             // The token leaves the address bar and the history.
             response.Headers.CacheControl = "no-store";
-            response.Redirect("/");
+            var path = request.PathBase.Add(request.Path).ToUriComponent();
+            response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}");
         }
         else if (isKnown)
         {
@@ -43,8 +48,7 @@ internal sealed class BrowserGate(Action<string> onUsed)
         }
         else
         {
-            response.StatusCode = StatusCodes.Status403Forbidden;
-            await response.WriteAsync("Open the address that 'rpcnet dashboard' has printed last. Each one works for one browser.", context.RequestAborted).ConfigureAwait(false);
+            await DashboardAccess.RefuseAsync(context, refusal).ConfigureAwait(false);
         }
     }
 
