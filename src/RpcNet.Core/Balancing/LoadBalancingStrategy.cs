@@ -38,8 +38,8 @@ public enum LoadBalancingStrategy
     ZoneLocal,
 
     /// <summary>
-    /// <see cref="PowerOfTwoChoices"/> for a channel that is known to have keys. It asks a director for all workers before the first call,
-    /// and a chat client keeps each conversation on one worker.
+    /// <see cref="PowerOfTwoChoices"/> for a channel whose keys must move as little as possible. A key stays with a canary that fails, a
+    /// director is asked for all workers before the first call, and a chat client keeps each conversation on one worker.
     /// </summary>
     StickyKeys,
 }

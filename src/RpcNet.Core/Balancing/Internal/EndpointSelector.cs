@@ -208,7 +208,19 @@ internal sealed class EndpointSelector
     /// </summary>
     private bool IsTakenOver(in CallRoute route, RpcMethod method)
     {
-        if (route is not { IsSticky: false, IsRolledBack: false, Canary: { } canary } || Health.FindLimits(method) is not { } limits)
+        var keepsSide = route.IsSticky && Health.Options.Strategy == LoadBalancingStrategy.StickyKeys;
+        if (keepsSide || route is not { IsRolledBack: false, Canary: { } canary })
+        {
+            return false;
+        }
+
+        // Other calls leave a side whose members are all ejected by themselves, but a key's owner can be an ejected member.
+        if (route.IsSticky && Health.Snapshot.GetSide(canary, route.IsCanary) is { Candidates.Count: 0, Serving.Count: > 0 })
+        {
+            return true;
+        }
+
+        if (Health.FindLimits(method) is not { } limits)
         {
             return false;
         }
