@@ -63,7 +63,8 @@ public sealed class HealthTests
                     return HealthCheckResult.Healthy();
                 });
             },
-            certificates: null);
+            certificates: null,
+            ("Server:FollowHealthChecks", "false"));
 
         var result = await Tool.RunAsync("doctor", server.Address);
 

@@ -43,7 +43,7 @@ internal static class ServerHealth
                 Severity.Note,
                 Check,
                 $"{server} answers NOT_SERVING, but still gets calls.",
-                "Its log names the failing check. With RpcNet:Server:FollowHealthChecks, clients prefer healthy servers.");
+                "Its log names the failing check. Unless RpcNet:Server:FollowHealthChecks is false, clients prefer healthy servers.");
         }
 
         return null;

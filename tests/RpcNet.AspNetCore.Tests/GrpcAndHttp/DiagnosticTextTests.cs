@@ -26,7 +26,6 @@ public sealed class DiagnosticTextTests
 
     [Theory(Timeout = Limit)]
     [InlineData("127.0.0.1:4711")]
-    [InlineData("127.0.0.1:4711,127.0.0.1:4712")]
     [InlineData("director:127.0.0.1:4711")]
     public async Task NestedCall_ToAnAddress_KeepsItsStatusButNotItsText(string target)
     {

@@ -252,8 +252,8 @@ public sealed class DoorMatrixTests
         {
             Assert.Equal((door, RpcStatusCode.Unavailable), (door, outcome.Status));
 
-            // Outsiders don't learn where the workers are.
-            Assert.Equal(!door.IsOutside(), outcome.Text?.Contains(":61000") == true);
+            // Outsiders don't learn where the workers are, and neither does a gRPC status's detail, which servers pass on.
+            Assert.Equal(door == Door.Contract, outcome.Text?.Contains(":61000") == true);
         }
     }
 
