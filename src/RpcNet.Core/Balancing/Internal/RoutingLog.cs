@@ -60,10 +60,6 @@ internal static partial class RoutingLog
     [LoggerMessage(4046, LogLevel.Trace, "An attempt of {Method} failed with {Status}. The call {Outcome} because {Reason}")]
     public static partial void Decided(ILogger logger, string method, RpcStatusCode status, string outcome, string reason);
 
-    [LoggerMessage(4047, LogLevel.Warning,
-        "{Method} has [RpcAffinityKey], but {Strategy} sends its calls to any server of {Target}. Set Balancing:Strategy to StickyKeys")]
-    public static partial void KeyIgnored(ILogger logger, string method, LoadBalancingStrategy strategy, string target);
-
     [LoggerMessage(4049, LogLevel.Warning,
         "A handler's call of {Method} waits because {Target} has reached {Limit}. If the handler's own call counts against "
         + "that limit, this can deadlock ({Suppressed} similar messages suppressed)")]

@@ -23,7 +23,6 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     private readonly LogLimiter _repeatedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _refusedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _nestedLog = LogLimiter.ForCalls(selector.Pool.Time);
-    private bool _warnsOfKey = !selector.HasKeyOwners && selector.Health.Options.CreateBalancer is null;
 
     public UnimplementedMethods Unimplemented { get; } = new();
 
@@ -58,16 +57,6 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     {
         var measured = options.HedgingPercentile is { } share ? Latencies(method).Percentile(share) : null;
         return measured is null || measured < options.HedgingDelay ? options.HedgingDelay : measured;
-    }
-
-    /// <summary>Warns once if the strategy ignores the key that a contract names.</summary>
-    public void OnContractKey(RpcMethod method)
-    {
-        if (_warnsOfKey && selector.Endpoints.Length > 1)
-        {
-            _warnsOfKey = false;
-            RoutingLog.KeyIgnored(logger, method.FullName, selector.Health.Options.Strategy, selector.Name);
-        }
     }
 
     /// <inheritdoc cref="ICallOwner.WatchWait"/>

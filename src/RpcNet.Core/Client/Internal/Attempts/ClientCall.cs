@@ -140,10 +140,6 @@ internal class ClientCall : ICallOwner
         {
             Options = canary.WriteSide(Options, _route.IsCanary);
         }
-        else if (contractKey is not null && !HasOneServer)
-        {
-            Channel.Recorder.OnContractKey(Method);
-        }
 
         _metadata = _start.OutsideMetadata is { } outside ? SiteMetadata.Write(outside, Options!.Metadata) : Options?.Metadata?.TakeSnapshot();
     }
