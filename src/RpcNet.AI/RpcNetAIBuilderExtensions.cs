@@ -40,7 +40,7 @@ public static class RpcNetAIBuilderExtensions
         configure?.Invoke(options);
         options.Validate();
         builder.Services.AddSingleton(p => new ChatModel(
-            name, create(p), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>()),
+            name, RefuseRules(create(p)), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>()),
             p.GetRequiredKeyedService<Tuple<TimeProvider>>("RpcNet").Item1));
         Add<IChatService, ChatService, ChatModel>(builder, name, options.MaxConcurrency);
         if (options.MaxConcurrency is { } slots)
@@ -75,10 +75,25 @@ public static class RpcNetAIBuilderExtensions
         var options = new RpcBatchOptions { Name = name, MaxQueue = 10_000 };
         configure?.Invoke(options);
         builder.Services.AddSingleton(p => new EmbeddingModel(
-            name, create(p), options, SafeLogger.Create<EmbeddingModel>(p.GetRequiredService<ILoggerFactory>()),
+            name, RefuseRules(create(p)), options, SafeLogger.Create<EmbeddingModel>(p.GetRequiredService<ILoggerFactory>()),
             p.GetRequiredKeyedService<Tuple<TimeProvider>>("RpcNet").Item1));
         Add<IEmbeddingService, EmbeddingService, EmbeddingModel>(builder, name, capacity: null);
         return builder;
+    }
+
+    /// <summary>All models of a server share one contract, so the attributes of a model's class can't apply.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A run without trimming has refused the class already.")]
+    private static T RefuseRules<T>(T model)
+        where T : class
+    {
+        var type = model?.GetType() ?? typeof(T);
+        if (type.GetMethods().Any(method => AuthorizeAttributes.AreOn(type, method)))
+        {
+            throw new RpcNetStartupException(
+                $"[Authorize] of {type.Name} doesn't apply to a model. Remove it, and set RpcNet:Authorization:Methods:ai.v1.* to a policy's name.");
+        }
+
+        return model!;
     }
 
     private static void Add<
