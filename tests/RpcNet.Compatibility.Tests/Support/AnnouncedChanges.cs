@@ -6,8 +6,6 @@ public static class AnnouncedChanges
     private static readonly Dictionary<string, string> NamesByDifference = new()
     {
         ["1114 has the property MaxForwarded"] = "MaxForwarded",
-        ["2033 is SettingsIgnored at Warning"] = "SettingsIgnored",
-        ["2033 has the property Keys"] = "SettingsIgnored",
         ["RpcNet.Transports.Ngtcp2.Ngtcp2TransportOptions.IoThreads = 1"] = "IoThreads",
         ["RpcNet.Hosting.RpcNetTransportOptions.IoThreads = 1"] = "IoThreads",
         ["RpcNet:Transport:IoThreads: default was 1 and is 0"] = "IoThreads",
@@ -15,11 +13,31 @@ public static class AnnouncedChanges
         ["RpcNet:Server:ConcurrencyLimits:*:MaxWaiting: default was 1000 and is absent"] = "MaxWaiting",
         ["RpcNet.Cluster.ClusterOptions.StaticQuorum = 1"] = "StaticQuorum",
         ["RpcNet:Cluster:StaticQuorum: default was 1 and is absent"] = "StaticQuorum",
+        ["RpcNet.Hosting.RpcNetServerOptions.FollowHealthChecks = False"] = "Server:FollowHealthChecks",
+        ["RpcNet:Server:FollowHealthChecks: default was false and is true"] = "Server:FollowHealthChecks",
         ["RpcNet:Clients:*:UseScopeContext is gone"] = "UseScopeContext",
+    };
+
+    /// <summary>Every fact about a log event begins with its id.</summary>
+    private static readonly Dictionary<string, string> RemovedEvents = new()
+    {
+        ["2031"] = "MemberInferred",
+        ["2033"] = "SettingsIgnored",
+        ["2036"] = "LimitIgnored",
+        ["2052"] = "AllowedTagsEmptied",
+        ["2106"] = "SchemeUnused",
+        ["2107"] = "RulesHidden",
+        ["2108"] = "HandlerUnused",
+        ["2109"] = "CertificateSuffices",
+        ["2110"] = "RulesAdopted",
+        ["4047"] = "KeyIgnored",
     };
 
     private static readonly string Changelog = File.ReadAllText(Path.Combine(Repository.Root, "CHANGELOG.md"));
 
     public static List<string> WithoutAnnounced(this IEnumerable<string> differences) =>
-        [.. differences.Where(static d => !NamesByDifference.TryGetValue(d, out var name) || !Changelog.Contains($"`{name}`"))];
+        [.. differences.Where(static d => FindName(d) is not { } name || !Changelog.Contains($"`{name}`"))];
+
+    private static string? FindName(string difference) =>
+        NamesByDifference.GetValueOrDefault(difference) ?? RemovedEvents.GetValueOrDefault(difference.Split(' ')[0]);
 }
