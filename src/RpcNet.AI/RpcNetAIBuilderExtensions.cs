@@ -86,8 +86,7 @@ public static class RpcNetAIBuilderExtensions
     private static T RefuseRules<T>(T model)
         where T : class
     {
-        var type = model?.GetType() ?? typeof(T);
-        if (type.GetMethods().Any(method => AuthorizeAttributes.AreOn(type, method)))
+        if (model?.GetType() is { } type && type.GetMethods().Any(method => AuthorizeAttributes.AreOn(type, method)))
         {
             throw new RpcNetStartupException(
                 $"[Authorize] of {type.Name} doesn't apply to a model. Remove it, and set RpcNet:Authorization:Methods:ai.v1.* to a policy's name.");
