@@ -8,6 +8,8 @@ namespace RpcNet.Cluster.Agents;
 /// <param name="isDevelopment">Whether an empty list allows all tags except "capacity". Otherwise it allows none.</param>
 internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, int maxAgents, bool isDevelopment = false)
 {
+    private const string Setting = "RpcNet:AcceptedAgents:AllowedTags";
+
     /// <summary>The key that matches all agents.</summary>
     public const string Everyone = "*";
 
@@ -45,7 +47,7 @@ internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, 
             var isAllowed = isRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");
             if (!isAllowed)
             {
-                return $"'{name}' may not claim the tag {tag}={values}. If it should, add the tag to RpcNet:AcceptedAgents:AllowedTags:{name} "
+                return $"'{name}' may not claim the tag {tag}={values}. If it should, add the tag to {Setting}:{name} "
                     + "on the members that accept agents";
             }
         }
