@@ -78,14 +78,15 @@ internal sealed class HostedSingletons
                 + $"{QuorumLeaseStore.MaxDuration}. Shorten it, or use another store.");
         }
 
+        var majority = options.Quorum == QuorumRule.Majority ? new KnownMajority(voters.Links.Node) : null;
         if (options.StaticQuorum is { } number)
         {
-            return new QuorumLeaseStore(voters, new StatedQuorum(voters.Links.Node, number), job.Name, job.Duration);
+            return new QuorumLeaseStore(voters, new StatedQuorum(voters.Links.Node, number, majority), job.Name, job.Duration);
         }
 
-        if (environment.IsDevelopment() && options.Quorum == QuorumRule.Majority)
+        if (environment.IsDevelopment() && majority is not null)
         {
-            return new QuorumLeaseStore(voters, new DevelopmentQuorum(voters.Links.Node), job.Name, job.Duration);
+            return new QuorumLeaseStore(voters, majority, job.Name, job.Duration);
         }
 
         // Members keep nothing on disk, so they can't tell a new cluster from one that they have lost.

@@ -5,7 +5,8 @@ namespace RpcNet.Cluster.Leases;
 /// <summary>The number of members that the application has stated, unless two separate groups could each reach it.</summary>
 /// <param name="node">The local member.</param>
 /// <param name="number">See <see cref="ClusterOptions.StaticQuorum"/>.</param>
-internal sealed class StatedQuorum(ClusterNode node, int number) : ILeaseQuorum
+/// <param name="majority">Must agree too, because replacements for members behind a partition could reach the number; null for none.</param>
+internal sealed class StatedQuorum(ClusterNode node, int number, KnownMajority? majority) : ILeaseQuorum
 {
     private const string Key = $"{ClusterOptions.SectionName}:{nameof(ClusterOptions.StaticQuorum)}";
 
@@ -36,7 +37,7 @@ internal sealed class StatedQuorum(ClusterNode node, int number) : ILeaseQuorum
             return $"this member reaches only {side.Count} of the {number} members that {Key} asks for";
         }
 
-        return null;
+        return majority?.FindShortfall(side);
     }
 
     private bool AreTooMany(int members) => members >= 2 * number;

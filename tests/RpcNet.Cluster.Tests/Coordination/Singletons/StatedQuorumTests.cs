@@ -50,6 +50,34 @@ public sealed class StatedQuorumTests
         Assert.Contains($"reaches only 1 of the 2 members that {Key} asks for", (await jobs.Members.HealthAsync("a")).Description);
     }
 
+    /// <summary>An orchestrator starts replacements for the members that it can't reach.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Replacements_ForTheMajorityBehindAPartition_GetNoLease(int replacements)
+    {
+        await using var jobs = await new JobCluster(Store.Quorum) { Number = 2 }.StartAsync(holder: "b");
+        string[] added = [.. new[] { "d", "e" }.Take(replacements)];
+        foreach (var member in added)
+        {
+            await jobs.AddAsync();
+            await jobs.Members.Cluster.StopAsync(member);
+        }
+
+        await jobs.Members.AdvanceAsync(15);
+        await jobs.Members.CutOffAsync("b", "c");
+        await jobs.Members.AdvanceAsync(30);
+        foreach (var member in added)
+        {
+            await jobs.Members.Cluster.StartAsync(member);
+        }
+
+        await jobs.Members.AdvanceAsync(60);
+
+        jobs.AssertNoOverlap();
+        Assert.True(jobs.Holder is "b" or "c", jobs.Members.Story);
+    }
+
     [Fact]
     public async Task Replicas_WithoutSeeds_DoNotRunTheJob()
     {
@@ -130,9 +158,9 @@ public sealed class StatedQuorumTests
 
     [Theory]
     [Tier(Tier.CI)]
-    [InlineData("Majority")]
-    [InlineData("Static")]
-    public async Task Members_ThatCrashAndAreReplacedUnderNewIds_KeepTheJobGoing(string rule)
+    [InlineData("Majority", 45)]
+    [InlineData("Static", 5)]
+    public async Task Members_ThatCrashAndAreReplacedUnderNewIds_KeepTheJobGoing(string rule, int secondsApart)
     {
         await using var jobs = new JobCluster(Store.Quorum) { Number = 2 };
         jobs.Configure = builder => builder.Configuration["RpcNet:Cluster:Quorum"] = rule;
@@ -143,7 +171,7 @@ public sealed class StatedQuorumTests
             await jobs.KillAsync(member);
             await jobs.Members.AdvanceAsync(3);
             await jobs.AddAsync();
-            await jobs.Members.AdvanceAsync(5);
+            await jobs.Members.AdvanceAsync(secondsApart);
         }
 
         Assert.True(jobs.Runs.ToList() is [{ To: null }], jobs.Members.Story);

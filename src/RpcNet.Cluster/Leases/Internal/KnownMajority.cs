@@ -4,9 +4,9 @@ namespace RpcNet.Cluster.Leases;
 
 /// <summary>
 /// A majority of the members that this member knows. It needs no setting, but a seed that restarts behind a partition knows only
-/// itself, and is a second majority. So only the Development environment has it.
+/// itself, and is a second majority. So only in Development is it enough by itself.
 /// </summary>
-internal sealed class DevelopmentQuorum(ClusterNode node) : ILeaseQuorum
+internal sealed class KnownMajority(ClusterNode node) : ILeaseQuorum
 {
     public string? FindShortfall(IReadOnlySet<NodeId> side)
     {
