@@ -141,6 +141,7 @@ public sealed class RpcTestHost : IAsyncDisposable
         var transport = Network.CreateTransport($"host-{Guid.NewGuid():N}");
         TestHosting.UseInMemory(services, transport, _time);
         TestLeases.Add(services, _ => Network);
+        TestLeases.ReplaceOwnStore(services);
         services.PostConfigure<RpcNetOptions>(options =>
         {
             options.Listen.Address = $"{transport.Address}:{TestHosting.Port}";

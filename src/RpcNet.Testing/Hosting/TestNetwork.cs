@@ -100,6 +100,9 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         if (HasHost)
         {
             options.Cluster.StaticQuorum = 1;
+
+            // The checks may reach the application's real database, and there's no other server to prefer.
+            options.Server.FollowHealthChecks = false;
         }
 
         options.Agent.Members = [StandIns.Missing];

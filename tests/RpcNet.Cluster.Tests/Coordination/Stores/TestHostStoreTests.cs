@@ -59,6 +59,14 @@ public sealed class TestHostStoreTests
         RunOnTestNetworkAsync(static rpc => rpc.Services.AddSingleton<ILeaseStore>(Unavailable<ILeaseStore>).AddRpcTestNetwork());
 
     [Fact]
+    public async Task Join_ReplacesTheApplicationsOwnStore()
+    {
+        await using var worker = await RpcTestHost.StartAsync(static builder => builder.Services.AddRpcNet().AddCluster(), cancellationToken: Token);
+
+        await RunOnTestNetworkAsync(rpc => worker.Join(rpc.Services.AddSingleton<ILeaseStore>(Unavailable<ILeaseStore>)));
+    }
+
+    [Fact]
     public async Task TestNetwork_KeepsAStoreThatTheTestAddsLater()
     {
         var store = new MemoryLeaseStore();
