@@ -86,7 +86,8 @@ internal sealed class RevocationLists
         if (!authorities.Any(a => a.SubjectName.RawData.AsSpan().SequenceEqual(issuer.RawData) && IsSignedBy(a, algorithm, signed.Span, signature)))
         {
             throw new RpcNetStartupException(
-                $"{setting}: no authority that this process trusts has signed the list of '{issuer.Name}'; use the list of the authority that issues your certificates.");
+                $"{setting}: no authority that this process trusts has signed the list of '{issuer.Name}'. "
+                + "If that's an intermediate of your authority, add its certificate to the file of trusted authorities. Otherwise remove the list.");
         }
 
         var from = ReadTime(content);
