@@ -14,6 +14,9 @@ public class RpcFaultException : Exception
     /// <summary>The key in <see cref="Exception.Data"/> by which RpcNet.Batching marks its exceptions.</summary>
     internal const string BatcherMark = "RpcNet.IsFromBatcher";
 
+    /// <summary>Comes before the name of the server that a client adds to a message. A server in between may have passed it on.</summary>
+    internal const string ServerHintStart = " (RpcNet server: ";
+
     private static readonly ConditionalWeakTable<Exception, RpcFaultException> Carriers = [];
 
     private RpcMetadata _trailers = new();
@@ -156,7 +159,7 @@ public class RpcFaultException : Exception
         return Origin switch
         {
             FaultOrigin.Application or FaultOrigin.Backpressure => Message,
-            FaultOrigin.Server when !isAboutServer => Message,
+            FaultOrigin.Server when !isAboutServer => Message.Split(ServerHintStart, 2)[0],
             _ => null,
         };
     }

@@ -10,6 +10,6 @@ internal static class ServerHint
         var message = fault.Message;
         var isLogged = message.EndsWith(PublicFaults.SeeLog, StringComparison.Ordinal)
             || message == $"The result of {method.FullName} can't be serialized.";
-        return isLogged && fault is { Origin: FaultOrigin.Server, ErrorName: null } ? $"{message} (RpcNet server: {server})" : message;
+        return isLogged && fault is { Origin: FaultOrigin.Server, ErrorName: null } ? $"{message}{RpcFaultException.ServerHintStart}{server})" : message;
     }
 }
