@@ -32,11 +32,11 @@ public sealed record RpcCallOptions
     /// <summary>Called once with the server's trailers when the call ends. After retries, it gets the trailers of the last attempt.</summary>
     public Action<RpcMetadata>? OnTrailers { get; init; }
 
-    /// <summary>
-    /// Whether the call is made for a caller outside. The server then ignores this process's certificate, and gets <see cref="Metadata"/> without
-    /// what filters add, which may be this process's credentials.
-    /// </summary>
+    /// <summary>Whether the call is made for a caller outside. The server then ignores this process's certificate.</summary>
     internal bool IsForwarded { get; init; }
+
+    /// <summary>The keys in <see cref="Metadata"/> that a site's filters have set for an outside caller. They identify nobody.</summary>
+    internal HashSet<string>? SiteKeys { get; init; }
 
     /// <summary>The user whose rights the call has instead of this process's, encoded; empty for an anonymous one.</summary>
     internal byte[]? User { get; init; }

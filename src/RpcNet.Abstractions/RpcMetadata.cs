@@ -7,7 +7,7 @@ namespace RpcNet;
 /// <summary>
 /// Key-value pairs that are sent with a call, like HTTP headers. Keys consist of ASCII letters, digits, '-', '_' and '.'. They aren't
 /// case-sensitive and are sent in lower case. A value is text, or bytes if the key ends with "-bin". A key can have several values, and the
-/// order is kept. A value that a filter adds to a received request replaces the caller's values of that key. Not safe for concurrent writes.
+/// order is kept. A value that a filter adds replaces the values of that key that this process has received. Not safe for concurrent writes.
 /// </summary>
 public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMetadataValue>>
 {
@@ -126,8 +126,8 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             entry.Value.IsBinary ? new(entry.Key, new RpcMetadataValue(entry.Value.Bytes.ToArray())) : entry;
     }
 
-    /// <summary>Notes that all entries so far came from a caller.</summary>
-    internal void MarkReceived() => _received = Count;
+    /// <summary>Notes how many of the first entries came from a caller.</summary>
+    internal void MarkReceived(int count) => _received = count;
 
     /// <summary>Returns a collection with the same entries, which can be changed.</summary>
     internal RpcMetadata Copy() => new([.. Entries], Count, frozen: false) { _received = _received };

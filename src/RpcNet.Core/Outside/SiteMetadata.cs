@@ -2,58 +2,50 @@ namespace RpcNet;
 
 /// <summary>
 /// Carries what a site's filters add to the call of an outside caller. It replaces the caller's values. Because it may hold the site's
-/// credentials, it travels under other keys, and the server keeps it from its authenticators.
+/// credentials, it travels under marked keys, also when a server forwards it, and each server keeps it from its authenticators.
 /// </summary>
 internal static class SiteMetadata
 {
     /// <summary>No outside caller can send a key that begins with "grpc-".</summary>
     private const string Prefix = "grpc-rpcnet-site-";
 
-    /// <summary>Returns the metadata as the filters have left it, but with the caller's own values in the standard keys of credentials.</summary>
-    public static RpcMetadata KeepCredentials(RpcMetadata outside, RpcMetadata filtered)
+    /// <summary>Returns the options of an outside call after its filters. The standard keys of credentials keep the caller's values.</summary>
+    public static RpcCallOptions Apply(RpcCallOptions outside, RpcMetadata filtered)
     {
-        var kept = filtered.Only(static key => !IsCredential(key));
-        kept.AddAll(outside.Where(static entry => IsCredential(entry.Key)));
-        return kept;
+        var metadata = filtered.Only(static key => !IsCredential(key));
+        metadata.AddAll(outside.Metadata.Where(static entry => IsCredential(entry.Key)));
+        var before = ToTexts(outside.Metadata);
+        var changed = ToTexts(metadata).Where(values => !values.SequenceEqual(before[values.Key])).Select(static values => values.Key);
+        return outside with { Metadata = metadata, SiteKeys = [.. changed] };
     }
 
-    /// <summary>Returns what is sent: the caller's values under their keys, and those that replace them under marked keys.</summary>
-    public static RpcMetadata Write(RpcMetadata outside, RpcMetadata filtered)
-    {
-        var before = outside.ToLookup(static entry => entry.Key);
-        var sent = new RpcMetadata();
-        foreach (var entries in filtered.GroupBy(static entry => entry.Key))
-        {
-            sent.AddAll(before[entries.Key]);
-            if (!TextsOf(entries).SequenceEqual(TextsOf(before[entries.Key])))
-            {
-                sent.AddAll(entries.Select(static entry => KeyValuePair.Create(Prefix + entry.Key, entry.Value)));
-            }
-        }
+    /// <summary>Returns the options of a nested call that forwards some of a site's keys.</summary>
+    public static RpcCallOptions Forward(RpcCallOptions options, IEnumerable<string>? siteKeys) =>
+        siteKeys is null ? options : options with { SiteKeys = [.. siteKeys] };
 
+    /// <summary>Returns the metadata as it's sent.</summary>
+    public static RpcMetadata Write(RpcMetadata metadata, HashSet<string> siteKeys)
+    {
+        var sent = new RpcMetadata();
+        sent.AddAll(metadata.Select(entry => siteKeys.Contains(entry.Key) ? new(Prefix + entry.Key, entry.Value) : entry));
         return sent;
     }
 
-    /// <summary>Returns the metadata of the call, and the part of it that the caller has sent; null for that if the site has added nothing.</summary>
-    public static (RpcMetadata All, RpcMetadata? Outside) Read(RpcMetadata sent)
+    /// <summary>Returns the metadata of a received call, and the keys that a site has set; null for none.</summary>
+    public static (RpcMetadata Metadata, HashSet<string>? SiteKeys) Read(RpcMetadata sent)
     {
-        var added = sent.Where(static entry => IsMarked(entry.Key))
-            .Select(static entry => KeyValuePair.Create(entry.Key[Prefix.Length..], entry.Value))
-            .ToList();
-        if (added.Count == 0)
+        if (!sent.Any(static entry => IsMarked(entry.Key)))
         {
             return (sent, null);
         }
 
-        var replaced = added.Select(static entry => entry.Key).ToHashSet();
-        var outside = sent.Only(key => !IsMarked(key) && !replaced.Contains(key));
-        var all = outside.Copy();
-        all.AddAll(added);
-        return (all, outside);
+        var metadata = new RpcMetadata();
+        metadata.AddAll(sent.Select(static entry => IsMarked(entry.Key) ? new(entry.Key[Prefix.Length..], entry.Value) : entry));
+        return (metadata, [.. sent.Select(static entry => entry.Key).Where(IsMarked).Select(static key => key[Prefix.Length..])]);
     }
 
-    private static IEnumerable<string> TextsOf(IEnumerable<KeyValuePair<string, RpcMetadataValue>> entries) =>
-        entries.Select(static entry => entry.Value.ToString());
+    private static ILookup<string, string> ToTexts(RpcMetadata metadata) =>
+        metadata.ToLookup(static entry => entry.Key, static entry => entry.Value.ToString());
 
     /// <summary>The rest of the key must be a valid key for the same kind of value.</summary>
     private static bool IsMarked(string key) => key.StartsWith(Prefix, StringComparison.Ordinal) && key[Prefix.Length..] is not ("" or "bin");

@@ -83,7 +83,7 @@ internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambi
     {
         if (source is not null && client.ForwardedKeys.Count > 0)
         {
-            options = options with { Metadata = AddMetadata(source, options.Metadata) };
+            options = AddMetadata(source, options);
         }
 
         if (!client.ForwardsUser && AdaptedCalls.NamedUserOf(options) is null)
@@ -106,10 +106,10 @@ internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambi
         return ForwardedUser.Write(FindCaller(source), [.. client.ClaimsOfUsers, .. received ?? []]);
     }
 
-    private RpcMetadata AddMetadata(object source, RpcMetadata own)
+    private RpcCallOptions AddMetadata(object source, RpcCallOptions options)
     {
+        var own = options.Metadata;
         var metadata = new RpcMetadata();
-        metadata.AddAll(own);
         if (source is IncomingCall call)
         {
             metadata.AddAll(call.Context!.RequestMetadataOrNull?.Where(e => IsAdded(e.Key)) ?? []);
@@ -119,7 +119,8 @@ internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambi
             OutsideHeaders.AddAll(metadata, WebRequests.ReadHeaders(source).Where(h => IsAdded(h.Key)));
         }
 
-        return metadata;
+        metadata.AddAll(own);
+        return SiteMetadata.Forward(options with { Metadata = metadata }, (source as IncomingCall)?.SiteKeys?.Where(IsAdded));
 
         bool IsAdded(string key) => client.ForwardedKeys.Contains(key) && !own.TryGet(key, out _);
     }

@@ -177,13 +177,50 @@ public sealed class AuthorizationTests
                 Assert.Equal((door, "|tenant=acme"), (door, seen));
             }
         }
+    }
 
-        static void AddTenant(RpcClientOptions options) => options.AddFilter(new RpcInlineFilter(static (call, next) =>
+    /// <summary>The worker calls itself again, and forwards both keys.</summary>
+    [Fact(Timeout = Limit)]
+    public async Task Metadata_OfTheSitesFilter_IdentifiesNobodyAtTheNextServerEither()
+    {
+        await using var deployment = await new Deployment
         {
-            call.RequestMetadata.Add("tenant", "acme");
-            call.RequestMetadata.Add("site-key", "secret");
-            return next(call.WithCancellation(call.CancellationToken));
-        }));
+            Serve = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().Services
+                .AddSingleton<IRpcAuthenticator, SiteKeyAuthenticator>()
+                .AddRpcClient<IContract>(Deployment.Target).ForwardMetadata("tenant", "site-key"),
+            ConfigureFront = static builder => builder.Services.AddRpcClient<IContract>().Configure(AddTenant),
+        }.StartAsync();
+        var hops = 0;
+        var seen = "";
+        deployment.Script.OnCall = async (call, _) =>
+        {
+            seen = $"{call.User.Identity?.AuthenticationType}|{Describe(call.RequestMetadata)}";
+            if (++hops == 1)
+            {
+                await call.Services!.GetRequiredService<IContract>().AskAsync("");
+            }
+        };
+
+        await deployment.CallAsync(Door.HttpForwarded, new Call(RpcMethodKind.Unary) { Headers = new() { ["tenant"] = "globex" } });
+
+        Assert.Equal("Certificate|tenant=acme", seen);
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Metadata_OfAClientsFilter_ReplacesWhatForwardMetadataHasCopied()
+    {
+        await using var deployment = await new Deployment
+        {
+            ConfigureFront = static builder => builder.Services.AddRpcClient<IContract>().ForwardMetadata("tenant").Configure(AddTenant),
+            MapFront = static app => app.MapGet("/page", static (IContract contract) => contract.AskAsync("")),
+        }.StartAsync();
+        var seen = "";
+        deployment.Script.OnCall = (call, _) => Task.FromResult(seen = Describe(call.RequestMetadata));
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/page") { Headers = { { "tenant", "globex" } } };
+
+        using var response = await deployment.Front.Http.SendAsync(request);
+
+        Assert.Equal("tenant=acme", seen);
     }
 
     [Fact(Timeout = Limit)]
@@ -232,6 +269,13 @@ public sealed class AuthorizationTests
             app.MapRpcService<IContract>();
         }
     }
+
+    private static void AddTenant(RpcClientOptions options) => options.AddFilter(new RpcInlineFilter(static (call, next) =>
+    {
+        call.RequestMetadata.Add("tenant", "acme");
+        call.RequestMetadata.Add("site-key", "secret");
+        return next(call.WithCancellation(call.CancellationToken));
+    }));
 
     private static string Describe(RpcMetadata metadata) =>
         string.Join(',', metadata.Where(static e => e.Key.EndsWith("tenant", StringComparison.Ordinal)).Select(static e => $"{e.Key}={e.Value}"));

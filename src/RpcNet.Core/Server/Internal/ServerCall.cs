@@ -87,12 +87,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
         Method = method!;
         Serializer = serializer!;
-        Metadata = extension.Metadata;
-        if (extension is { IsForwarded: true, Metadata: { } forwarded })
-        {
-            (Metadata, OutsideMetadata) = SiteMetadata.Read(forwarded);
-        }
-
+        (Metadata, SiteKeys) = extension.Metadata is { } metadata ? SiteMetadata.Read(metadata) : default;
         Trace = (extension.TraceParent, extension.TraceState, extension.Baggage);
         _isForwarded = extension.IsForwarded;
         ForwardedUser = extension.User;

@@ -13,9 +13,6 @@ internal readonly record struct CallStart(RpcCallOptions? Options, long At, Time
     /// <summary>Null unless the client has AddBearerToken.</summary>
     public ICallToken? Token { get; init; }
 
-    /// <summary>What an outside caller has sent, before the filters; null for any other call, and without filters.</summary>
-    public RpcMetadata? OutsideMetadata { get; init; }
-
     /// <summary>Gets the server's metadata instead of the callbacks in <see cref="Options"/>; null without filters.</summary>
     public ICallListener? Listener { get; init; }
 

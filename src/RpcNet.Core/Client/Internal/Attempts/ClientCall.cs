@@ -141,7 +141,7 @@ internal class ClientCall : ICallOwner
             Options = canary.WriteSide(Options, _route.IsCanary);
         }
 
-        _metadata = _start.OutsideMetadata is { } outside ? SiteMetadata.Write(outside, Options!.Metadata) : Options?.Metadata?.TakeSnapshot();
+        _metadata = Options is { SiteKeys: { Count: > 0 } siteKeys } ? SiteMetadata.Write(Options.Metadata, siteKeys) : Options?.Metadata?.TakeSnapshot();
     }
 
     /// <summary>Follows <see cref="Prepare"/>. It doesn't wait for a server, so the caller's scope and request are still there.</summary>

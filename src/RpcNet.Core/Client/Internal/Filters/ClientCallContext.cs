@@ -70,10 +70,9 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
         if (Options?.Metadata is { } metadata && metadata != RpcMetadata.Empty)
         {
             RequestMetadata.AddAll(metadata.TakeSnapshot());
-            if (IsForwarded)
-            {
-                RequestMetadata.MarkReceived();
-            }
+
+            // What ForwardMetadata has copied comes before the metadata of the caller's own code.
+            RequestMetadata.MarkReceived(IsForwarded ? metadata.Count : metadata.Count - (options?.Metadata?.Count ?? 0));
         }
     }
 
@@ -91,18 +90,16 @@ internal abstract class ClientCallContext(FilteredInvoker invoker, CancellationT
     {
         SetAnswer(connection: null, metadata: null, trailers: null);
 
-        var start = _start with { Listener = this };
-        if (RequestMetadataOrNull is not { } metadata)
+        var options = Options;
+        if (RequestMetadataOrNull is { } metadata)
         {
-            return start;
+            options = options is { IsForwarded: true } ? SiteMetadata.Apply(options, metadata) : WithMetadata(options, metadata);
         }
 
-        if (Options is { IsForwarded: true, Metadata: var outside })
-        {
-            return start with { Options = Options with { Metadata = SiteMetadata.KeepCredentials(outside, metadata) }, OutsideMetadata = outside };
-        }
+        return _start with { Options = options, Listener = this };
 
-        return start with { Options = Options is null ? new RpcCallOptions { Metadata = metadata } : Options with { Metadata = metadata } };
+        static RpcCallOptions WithMetadata(RpcCallOptions? options, RpcMetadata metadata) =>
+            options is null ? new RpcCallOptions { Metadata = metadata } : options with { Metadata = metadata };
     }
 
     protected void SetAnswer(ITransportConnection? connection, RpcMetadata? metadata, RpcMetadata? trailers)

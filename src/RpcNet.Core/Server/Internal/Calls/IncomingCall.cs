@@ -33,12 +33,12 @@ internal abstract class IncomingCall
         protected set
         {
             field = value;
-            value?.MarkReceived();
+            value?.MarkReceived(value.Count);
         }
     }
 
-    /// <summary>The part of <see cref="Metadata"/> that an outside caller has sent; null unless its site's filters have added some.</summary>
-    public RpcMetadata? OutsideMetadata { get; protected set; }
+    /// <summary>The keys in <see cref="Metadata"/> that a site's filters have set for an outside caller; null for none.</summary>
+    public HashSet<string>? SiteKeys { get; protected set; }
 
     /// <summary>The caller's trace and baggage, unless the current activity has them.</summary>
     public (string? Parent, string? State, string? Baggage) Trace { get; protected set; }
@@ -209,7 +209,7 @@ internal abstract class IncomingCall
         Method = null!;
         Serializer = null!;
         Metadata = null;
-        OutsideMetadata = null;
+        SiteKeys = null;
         Trace = default;
         Deadline = default;
     }
