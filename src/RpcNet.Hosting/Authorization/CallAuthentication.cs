@@ -76,7 +76,7 @@ internal sealed class CallAuthentication(
         IRpcAuthenticator authenticator, ServerCallContext context, IReadOnlyList<string> schemes)
     {
         var all = context.RequestMetadata;
-        context.RequestMetadata = context.Call.OutsideMetadata ?? all;
+        context.RequestMetadata = context.Call.SiteKeys is { } siteKeys ? all.Only(key => !siteKeys.Contains(key)) : all;
         try
         {
             return authenticator is ISchemeAuthenticator named

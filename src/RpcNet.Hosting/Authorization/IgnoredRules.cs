@@ -60,8 +60,7 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
 
     private string? Describe(Type other)
     {
-        // A class inherits the attributes of its base class, or replaces them on purpose.
-        if (Array.Exists(served.Classes, other.IsAssignableFrom))
+        if (served.Classes.Contains(other))
         {
             return null;
         }
@@ -73,17 +72,30 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
             if (lacksRule || (attributes.LacksLimitOf(other) && !HasConfiguredLimit(method)))
             {
                 var attribute = lacksRule ? "[Authorize]" : "[RpcConcurrencyLimit]";
-                return $"{attribute} of {other.Name} doesn't apply to {method.FullName}, because the service is {served.Declared.Name}. {Advise(other)}";
+                return $"{attribute} of {NameOf(other)} doesn't apply to {method.FullName}, because the service is {NameOf(served.Declared)}. "
+                    + $"If that passes calls to {NameOf(other)}, {Advise(other)}.";
             }
         }
 
         return null;
     }
 
-    private string Advise(Type other) => served.Contract.IsInterface
-        ? $"If that passes calls to {other.Name}, write AddService<{served.Contract.Name}, {other.Name}, {served.Declared.Name}>(), "
-            + "or move the attribute to the contract."
-        : $"If that passes calls to {other.Name}, put the attribute on {served.Declared.Name} too.";
+    private string Advise(Type other)
+    {
+        if (!served.Contract.IsInterface)
+        {
+            return $"put the attribute on {NameOf(served.Declared)} too";
+        }
+
+        if (served.Decorated is not null || served.Declared.Assembly.IsDynamic)
+        {
+            return "move the attribute to the contract";
+        }
+
+        return $"write AddService<{NameOf(served.Contract)}, {NameOf(other)}, {NameOf(served.Declared)}>(), or move the attribute to the contract";
+    }
+
+    private static string NameOf(Type type) => type.IsGenericType ? $"{type.Name.Split('`')[0]}<…>" : type.Name;
 
     private bool HasConfiguredLimit(RpcMethod method) =>
         MethodPatterns.Find(Settings.Options.Server.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false).Any();
@@ -95,7 +107,7 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
 
     private bool IsServedElsewhere(Type other) => _process.Servers.Values.Append(_process.Server)
         .SelectMany(static server => server.Members.Values.OfType<ServedObject>())
-        .Any(elsewhere => elsewhere.Classes.Contains(other));
+        .Any(elsewhere => elsewhere.Contract == served.Contract && elsewhere.Classes.Contains(other));
 
     /// <summary>Whether the served object comes from a factory, or its constructor can get another class from the container.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = ContractMethods.Kept)]
@@ -112,17 +124,14 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only tests get here.")]
     private bool IsFakeOf(Type other)
     {
-        var fake = served.FindRegisteredClass() ?? served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType;
-        if (fake is null)
+        var descriptor = served.FindDescriptor();
+        if (descriptor?.ImplementationInstance is { } proxy && proxy.GetType().GetInterface("Castle.DynamicProxy.IProxyTargetAccessor") is { } castle)
         {
-            return false;
+            // Moq, NSubstitute and FakeItEasy make such proxies. Unlike a decorator, a mock has no other object as its target.
+            return (castle.GetMethod("DynProxyGetTarget")?.Invoke(proxy, parameters: null) ?? proxy) == proxy;
         }
 
-        if (fake.Assembly.IsDynamic)
-        {
-            return fake.GetInterfaces().Any(static i => i.Namespace?.Split('.')[0] is "Moq" or "NSubstitute");
-        }
-
-        return fake.Assembly.GetReferencedAssemblies().Any(name => name.Name == other.Assembly.GetName().Name);
+        var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
+        return code is { IsDynamic: false } && code.GetReferencedAssemblies().Any(name => name.Name == other.Assembly.GetName().Name);
     }
 }

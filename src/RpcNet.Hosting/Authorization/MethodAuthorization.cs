@@ -44,10 +44,15 @@ internal sealed class MethodAuthorization(
         {
             context.User = await transformation.TransformAsync(caller.User, context.Services!).ConfigureAwait(false);
             caller = caller with { User = context.User };
+            if (caller.IsProcess)
+            {
+                // The application can keep this user, and pass it to WithUser later.
+                context.User.Identities.FirstOrDefault()?.Label = CertificateIdentity.Process;
+            }
         }
 
         context.Call.Caller = caller;
-        if (caller.IsProcess && rule is { AsksForUser: true, NamesCertificates: false })
+        if (caller.IsProcess && rule.AsksForUser)
         {
             // A site's visitor without a token calls with the site's certificate, and must get no more than any stranger.
             // An authorization handler can read the user from the context too.

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Authorization;
-using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
@@ -15,10 +14,8 @@ internal sealed record MethodRule(string Source, bool NeedsUser, params Authoriz
     /// <summary>The authentication schemes that callers can use besides the default one. A rule that's added names no further ones.</summary>
     public IReadOnlyList<string> Schemes { get; init; } = [];
 
-    /// <summary>Whether a process's certificate counts only if the method names its scheme.</summary>
+    /// <summary>Whether a process with a certificate must meet the rule as a stranger would.</summary>
     public bool AsksForUser { get; init; }
-
-    public bool NamesCertificates => Array.Exists(Policies, static p => p.AuthenticationSchemes.Contains(CertificateIdentity.Type));
 
     /// <summary>Who is admitted even if the policies refuse them; null for nobody.</summary>
     public ControlRequirement? Exempt { get; init; }

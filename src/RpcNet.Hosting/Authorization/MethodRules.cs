@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Infrastructure;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
@@ -59,7 +60,7 @@ internal sealed class MethodRules(
         new(source, NeedsUser: policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy)
         {
             Schemes = policy.AuthenticationSchemes,
-            AsksForUser = knowsUsers,
+            AsksForUser = knowsUsers && !policy.AuthenticationSchemes.Contains(CertificateIdentity.Type),
         };
 
     private bool IsEmpty(string pattern) => EmptyPermissions.IsEmpty(_options.Methods[pattern]);

@@ -35,9 +35,9 @@ internal sealed class ServedAttributes(ServedObject served, RpcMethod method)
             return false;
         }
 
-        var ofContract = ReadRules(served.Contract);
+        // As in ASP.NET Core, [AllowAnonymous] cancels what a class inherits.
         var present = ReadRules();
-        var applied = Opens(present) ? ofContract : present;
+        var applied = Opens(present) && !IsBaseClass(other) ? ReadRules(served.Contract) : present;
         return !wanted.TrueForAll(rule => applied.Exists(a => a.Attribute.Equals(rule.Attribute) || a.Member == rule.Member));
     }
 
@@ -45,13 +45,21 @@ internal sealed class ServedAttributes(ServedObject served, RpcMethod method)
     public bool LacksLimitOf(Type other)
     {
         var wanted = FindLimit(FindMembers(other));
-        return wanted is not null && !wanted.Equals(FindLimit(FindMembers(served.Contract))) && !wanted.Equals(FindLimit(FindMembers()));
+        if (wanted is null || wanted.Equals(FindLimit(FindMembers(served.Contract))))
+        {
+            return false;
+        }
+
+        // A class can replace the limit of its base class.
+        return FindLimit(FindMembers()) is not { } present || !(present.Equals(wanted) || IsBaseClass(other));
     }
 
     private static bool Opens(List<PlacedAttribute> rules) => rules.Exists(static rule => rule.Opens);
 
     private static RpcConcurrencyLimitAttribute? FindLimit(MemberInfo[] members) =>
         Array.Find(members, MethodLimits.HasLimit)?.GetCustomAttribute<RpcConcurrencyLimitAttribute>();
+
+    private bool IsBaseClass(Type other) => served.Classes[^1].IsSubclassOf(other);
 
     private List<PlacedAttribute> ReadRules(Type type) => MethodAttributes.Read(served.Contract, method, type);
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Castle.DynamicProxy;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,7 +22,8 @@ public sealed class IgnoredRulesTests
         ["factory"] = static rpc => rpc.AddService<IVault, IVault>().Services.AddScoped<IVault>(static _ => new Vault()),
         ["weaker rule"] = static rpc => rpc.AddService<IVault, ForUsers>(),
         ["AllowAnonymous"] = static rpc => rpc.AddService<IVault, Opening>(),
-        ["proxy"] = static rpc => rpc.AddService(DispatchProxy.Create<IVault, Places.Proxy>()),
+        ["class of another contract"] = static rpc => rpc.AddService<IVault, Creating>().AddService<ICounter, Vault>(),
+        ["subclass that implements it again"] = static rpc => rpc.AddService<IVault, Auditing>(),
         ["class of another server"] = static rpc => AddStaffServer(rpc.AddService<IVault, Fetching>()).AddService<IVault, Vault>(),
     };
 
@@ -30,6 +32,12 @@ public sealed class IgnoredRulesTests
     {
         ValueTask<int> OpenAsync();
 
+        ValueTask<int> LookAsync();
+    }
+
+    [RpcService("ignored.Counter")]
+    public interface ICounter
+    {
         ValueTask<int> LookAsync();
     }
 
@@ -126,6 +134,24 @@ public sealed class IgnoredRulesTests
         Assert.Contains(host.Log.Exceptions, static e => e.Contains("write AddService<IVault, Vault, IVault>()"));
     }
 
+    [Theory(Timeout = 60_000)]
+    [InlineData("mock", true)]
+    [InlineData("interceptor", false)]
+    [InlineData("DispatchProxy", false)]
+    public async Task Proxy_InATest_StartsOnlyIfItIsAMock(string kind, bool starts)
+    {
+        var proxy = kind switch
+        {
+            "mock" => new ProxyGenerator().CreateInterfaceProxyWithoutTarget<IVault>(),
+            "interceptor" => new ProxyGenerator().CreateInterfaceProxyWithTarget<IVault>(new Vault()),
+            _ => DispatchProxy.Create<IVault, Places.Proxy>(),
+        };
+
+        var e = await Record.ExceptionAsync(async () => await (await StartAsync(rpc => rpc.AddService(proxy))).DisposeAsync());
+
+        Assert.Equal(starts ? null : true, e?.Message.Contains("If that passes calls to Vault, move the attribute to the contract."));
+    }
+
     [Fact(Timeout = 60_000)]
     public async Task StandIn_NeedsNoRulesOfTheRealClass()
     {
@@ -195,10 +221,15 @@ public sealed class IgnoredRulesTests
         public ValueTask<int> LookAsync() => new(1);
     }
 
-    private sealed class Vault : Plain
+    private class Vault : Plain, ICounter
     {
         [Authorize(Roles = "admin")]
         public override ValueTask<int> OpenAsync() => new(1);
+    }
+
+    private sealed class Auditing : Vault, IVault
+    {
+        ValueTask<int> IVault.OpenAsync() => OpenAsync();
     }
 
     private class Creating : Plain

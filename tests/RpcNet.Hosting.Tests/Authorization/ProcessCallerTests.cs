@@ -12,12 +12,13 @@ namespace RpcNet.Hosting.Tests.Authorization;
 /// <summary>In a process that knows users, a rule asks for a user. A site's certificate doesn't stand in for its visitor.</summary>
 public sealed class ProcessCallerTests
 {
-    private const string All = "Plain Name Setting SettingPolicy Both CertificateOnly Office NoRule";
+    private const string All = "Plain PlainAndSetting Name Setting SettingPolicy Both CertificateOnly Office NoRule";
     private const string WithoutUser = "Both CertificateOnly Office NoRule";
 
     private static readonly Dictionary<string, Handler> Methods = new()
     {
         ["Plain"] = [Authorize] static (_, _) => new(1),
+        ["PlainAndSetting"] = [Authorize] static (_, _) => new(1),
         ["Name"] = [Authorize("Site")] static (_, _) => new(1),
         ["Setting"] = static (_, _) => new(1),
         ["SettingPolicy"] = static (_, _) => new(1),
@@ -59,6 +60,23 @@ public sealed class ProcessCallerTests
         Assert.Equal("Both CertificateOnly Office", await FindAdmittedAsync(host));
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task Process_AfterAClaimsTransformation_StaysAProcess()
+    {
+        ClaimsPrincipal? kept = null;
+        await using var host = await StartAsync(rpc => rpc
+            .AddFilter((call, next) =>
+            {
+                kept = call.User;
+                return next(call);
+            })
+            .Services.AddSingleton<IClaimsTransformation, Copying>());
+
+        await FindAdmittedAsync(host);
+
+        Assert.True(new CallerIdentity(kept!).IsProcess);
+    }
+
     /// <summary>A user can sign in to a web server with a certificate too.</summary>
     [Theory]
     [InlineData(true)]
@@ -79,8 +97,10 @@ public sealed class ProcessCallerTests
         static s => s.AddAuthorizationCore(static o =>
         {
             o.AddPolicy("Site", static p => p.RequireUserName("site"));
+            o.AddPolicy("Callers", static p => p.AddAuthenticationSchemes("Bearer", "Certificate").RequireAuthenticatedUser());
             o.AddPolicy("Office", static p => p.RequireAssertion(static c => ((RpcCallContext)c.Resource!).RemoteEndPoint is not null));
         }),
+        ("RpcNet:Authorization:Methods:t/PlainAndSetting", "Callers"),
         ("RpcNet:Authorization:Methods:t/Setting", "Authenticated"),
         ("RpcNet:Authorization:Methods:t/SettingPolicy", "Site"));
 
@@ -100,5 +120,11 @@ public sealed class ProcessCallerTests
         }
 
         return string.Join(' ', admitted);
+    }
+
+    private sealed class Copying : IClaimsTransformation
+    {
+        public Task<ClaimsPrincipal> TransformAsync(ClaimsPrincipal principal) =>
+            Task.FromResult(new ClaimsPrincipal(new ClaimsIdentity(principal.Claims, principal.Identity!.AuthenticationType)));
     }
 }

@@ -77,7 +77,7 @@ public sealed class ShopTests : IAsyncLifetime
             () => _inventory.CreateClient<IInventory>().ReserveAsync(new Reservation(Guid.NewGuid(), "teapot", 1), Token));
 
         Assert.Equal([401, 401, 404], [(int)anonymous.StatusCode, (int)mapped.StatusCode, (int)read.StatusCode]);
-        Assert.Equal(RpcStatusCode.PermissionDenied, byCertificate.Status);
+        Assert.Equal(RpcStatusCode.Unauthenticated, byCertificate.Status);
         Assert.Equal(2, await CountTeapotsAsync());
     }
 

@@ -99,7 +99,7 @@ public sealed class ConventionTests
             OnRpcNet = "hello",
             Warning = "endpoint filter",
         },
-        ["no token"] = new("Unauthenticated") { Services = AddNames, Endpoint = static e => e.RequireAuthorization(), Direct = "hello" },
+        ["no token"] = new("Unauthenticated") { Services = AddNames, Endpoint = static e => e.RequireAuthorization() },
         ["no token for a scheme"] = new("Unauthenticated")
         {
             Services = AddNames,
