@@ -114,7 +114,7 @@ internal static class SelectionCost
         var started = Stopwatch.GetTimestamp();
         for (var i = 0; i < endpoints.Length; i++)
         {
-            selector.TrySelect(selector.Route(keys[(first + i) & (keys.Length - 1)]), [], out endpoints[i]);
+            selector.TrySelect(selector.Route(Strategy.KeyFor(selector, keys[(first + i) & (keys.Length - 1)])), [], out endpoints[i]);
         }
 
         var selected = Stopwatch.GetTimestamp();

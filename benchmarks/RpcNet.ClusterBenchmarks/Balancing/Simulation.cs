@@ -118,7 +118,8 @@ internal sealed class Simulation
 
     private void Call(EndpointSelector selector)
     {
-        if (!selector.TrySelect(selector.Route($"user-{_random.Next(10_000)}"), [], out var endpoint))
+        var user = $"user-{_random.Next(10_000)}";
+        if (!selector.TrySelect(selector.Route(Strategy.KeyFor(selector, user)), [], out var endpoint))
         {
             throw selector.CreateFault([]);
         }

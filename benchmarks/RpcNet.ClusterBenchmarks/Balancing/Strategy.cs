@@ -27,6 +27,10 @@ internal sealed record Strategy(string Name, Action<RpcBalancingOptions> Configu
         Model("model: YARP least requests of all", LoadBalancingStrategy.LeastConnections),
     ];
 
+    /// <summary>A key would send the call to its owner, so only the strategies that are about keys get one.</summary>
+    public static string? KeyFor(EndpointSelector selector, string key) =>
+        selector.Health.Options.Strategy is LoadBalancingStrategy.ConsistentHash or LoadBalancingStrategy.StickyKeys ? key : null;
+
     private static Strategy WithoutEjection(LoadBalancingStrategy strategy) => new($"{strategy}", o => Set(o, strategy, ejects: false));
 
     private static Strategy WithEjection(LoadBalancingStrategy strategy) => new($"{strategy} + ejection", o => Set(o, strategy, ejects: true));
