@@ -14,9 +14,9 @@ internal static class Members
         using var hub = await StartAsync(static rpc =>
             rpc.AddCluster().AddDirector().AcceptAgents().AddClusterTopic<PriceChanged>().AddClusterSingleton<Job>());
         using var worker = await StartAsync(
-            static rpc => rpc.AddService<IVault, Vault>().AddFilter<Counter>().AddCluster().AddClusterTopic<PriceChanged>(),
+            static rpc => rpc.SetApartTheClasses().AddService<IVault, Vault>().AddFilter<Counter>().AddCluster().AddClusterTopic<PriceChanged>(),
             $"Cluster:Seeds={hub.GetAddress()}", "Cluster:Tags:role=worker");
-        using var agent = await StartAsync(rpc => rpc.AddService<IVault, Vault>().AddAgent(hub.GetAddress()), "Agent:Name=office");
+        using var agent = await StartAsync(rpc => rpc.SetApartTheClasses().AddService<IVault, Vault>().AddAgent(hub.GetAddress()), "Agent:Name=office");
         foreach (var target in new[] { "cluster:role=worker", $"director:{hub.GetAddress()}?role=worker", "agents:name=office" })
         {
             await using var channel = hub.Get<IRpcChannelFactory>().Create(target, static o => o.AddFilter<Counter>());

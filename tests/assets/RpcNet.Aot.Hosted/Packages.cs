@@ -23,7 +23,7 @@ internal static class Packages
         Configure(builder, "Cluster:Tags:role=web");
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSerilog(static logging => logging.MinimumLevel.Warning().WriteTo.Console(formatProvider: null));
-        builder.Services.AddRpcNet().AddCluster().AddService<IVault, Guarded>().AddChatClient("echo", static _ => new EchoModel())
+        builder.Services.AddRpcNet().SetApartTheClasses().AddCluster().AddService<IVault, Guarded>().AddChatClient("echo", static _ => new EchoModel())
             .AddJwtBearer(static o => o.TokenValidationParameters = new() { ValidIssuer = "i", ValidAudience = "a", IssuerSigningKey = Key });
         builder.Services.AddFusionCache().WithRpcNetBackplane();
         builder.Services.AddRpcClient<IVault>("cluster:role=web").ForwardMetadata("x-tenant");
@@ -41,7 +41,7 @@ internal static class Packages
         Check("model", "hello", (await web.Get<IChatClient>().GetResponseAsync("hello")).Text);
 
         await CheckLeasesAsync();
-        await using var test = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IVault, Vault>());
+        await using var test = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().SetApartTheClasses().AddService<IVault, Vault>());
         Check("test host", "read", await test.CreateClient<IVault>().ReadAsync());
     }
 

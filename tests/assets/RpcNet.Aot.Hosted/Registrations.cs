@@ -53,11 +53,12 @@ internal static class Registrations
     private static Action<IRpcNetBuilder> Factory(Func<IVault> create) =>
         rpc => rpc.AddService<IVault, IVault>().Services.AddScoped(_ => create());
 
-    private static IRpcNetBuilder SetApartTheClasses(IRpcNetBuilder rpc) => rpc.Services.AddRpcNet(static options =>
+    /// <summary>Each check serves one of the contract's many classes.</summary>
+    public static IRpcNetBuilder SetApartTheClasses(this IRpcNetBuilder rpc) => rpc.Services.AddRpcNet(static options =>
         options.Authorization.UnreachableClasses =
         [
             nameof(ByType), nameof(ByInstance), nameof(Registered), typeof(Generic<>).Name, nameof(Derived), nameof(Decorated),
-            nameof(Marked), nameof(Gate), typeof(FileLocal).Name, typeof(Safe<>).Name,
+            nameof(Marked), nameof(Gate), typeof(FileLocal).Name, typeof(Safe<>).Name, "Guarded",
         ]);
 
     private static async Task<string> FindRefusalAsync()
