@@ -19,7 +19,7 @@ public static class RpcNetBuilderExtensions
     /// <typeparam name="TService">The contract.</typeparam>
     /// <typeparam name="TImplementation">The class that implements it, or a type for which the container has one.</typeparam>
     /// <returns>The builder.</returns>
-    /// <exception cref="InvalidOperationException">TService is no contract.</exception>
+    /// <exception cref="InvalidOperationException">TService isn't a contract.</exception>
     public static IRpcNetBuilder AddService<[DynamicallyAccessedMembers(Reflected)] TService, [DynamicallyAccessedMembers(Reflected)] TImplementation>(
         this IRpcNetBuilder builder)
         where TService : class
@@ -34,7 +34,7 @@ public static class RpcNetBuilderExtensions
     /// <typeparam name="TImplementation">The class that does the work. Its attributes, such as [Authorize], apply to all calls.</typeparam>
     /// <typeparam name="TDecorator">The class that gets the calls, or a type for which the container has one, such as the contract.</typeparam>
     /// <returns>The builder.</returns>
-    /// <exception cref="InvalidOperationException">TService is no contract.</exception>
+    /// <exception cref="InvalidOperationException">TService isn't a contract.</exception>
     public static IRpcNetBuilder AddService<
         [DynamicallyAccessedMembers(Reflected)] TService,
         [DynamicallyAccessedMembers(Reflected)] TImplementation,
@@ -50,7 +50,7 @@ public static class RpcNetBuilderExtensions
     /// <summary>Serves a contract with one object for all calls.</summary>
     /// <typeparam name="TService">The contract.</typeparam>
     /// <returns>The builder.</returns>
-    /// <exception cref="InvalidOperationException">TService is no contract.</exception>
+    /// <exception cref="InvalidOperationException">TService isn't a contract.</exception>
     public static IRpcNetBuilder AddService<[DynamicallyAccessedMembers(Reflected)] TService>(this IRpcNetBuilder builder, TService instance)
         where TService : class
     {

@@ -12,8 +12,8 @@ using RpcNet.Hosting.Admin;
 namespace RpcNet.AspNetCore.Access;
 
 /// <summary>
-/// Decides who may use a dashboard. Without the application's authorization, that's whoever can read the log in Development, and
-/// nobody elsewhere. The dashboard's page has this object in its metadata.
+/// Decides who may use a dashboard. Without the application's authorization, a browser needs the logged secret in Development, and
+/// is refused elsewhere. The dashboard's page has this object in its metadata.
 /// </summary>
 internal sealed partial class DashboardAccess
 {

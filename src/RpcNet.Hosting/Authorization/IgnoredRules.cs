@@ -100,10 +100,14 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     private bool HasConfiguredLimit(RpcMethod method) =>
         MethodPatterns.Find(Settings.Options.Server.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false).Any();
 
-    private bool IsUnreachable(Type other) =>
-        Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName)
-        || (IsServedElsewhere(other) && !MayBeGiven(other))
-        || (services.GetService<TestHostMarker>() is { } test && (test.IsStandIn || IsFakeOf(other)));
+    private bool IsUnreachable(Type other)
+    {
+        var isListed = Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName);
+        var isOfAnotherServer = IsServedElsewhere(other) && !MayBeGiven(other);
+        return isListed || isOfAnotherServer || IsReplacedByTest(other);
+    }
+
+    private bool IsReplacedByTest(Type other) => services.GetService<TestHostMarker>() is { } test && (test.IsStandIn || IsFakeOf(other));
 
     private bool IsServedElsewhere(Type other) => _process.Servers.Values.Append(_process.Server)
         .SelectMany(static server => server.Members.Values.OfType<ServedObject>())

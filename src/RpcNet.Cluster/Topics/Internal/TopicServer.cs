@@ -84,7 +84,7 @@ internal sealed class TopicServer
     /// <summary>Gives the other members time to hear of this one and to connect.</summary>
     private async Task WaitForSubscribersAsync()
     {
-        // A seed that takes itself for the first member may have members that haven't asked it again yet.
+        // A restarted seed starts alone, and the other members may not have contacted it again yet.
         var node = _links.Node;
         if (node.HasSeeds && node.MeetingTime - node.Uptime is { Ticks: > 0 } search)
         {
