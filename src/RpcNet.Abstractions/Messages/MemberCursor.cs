@@ -32,6 +32,9 @@ public ref struct MemberCursor
         _isArray = isArray;
     }
 
+    /// <summary>Whether the message has had a member that this side doesn't know.</summary>
+    internal bool HasUnknown { get; private set; }
+
     internal readonly bool IsConstructing => Position == End;
 
     internal readonly string? Name => Position < 0 ? null : Layout.Members[Position].Name;
@@ -69,9 +72,6 @@ public ref struct MemberCursor
         return Search(ref reader);
     }
 
-    /// <summary>Passes over a member that isn't written.</summary>
-    public void Skip() => Position++;
-
     /// <summary>Whether the message has the member. Errors that follow name it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Has(int index) => IsSeen(Position = index);
@@ -90,6 +90,7 @@ public ref struct MemberCursor
             var ifNil = Position >= 0 && reader.NextCode == MessagePackCode.Nil ? Layout.Prefixes[Position].Traits : MemberTraits.None;
             if (Position < 0 || ifNil.HasFlag(MemberTraits.NilIsMissing))
             {
+                HasUnknown |= Position < 0;
                 reader.Skip();
                 continue;
             }

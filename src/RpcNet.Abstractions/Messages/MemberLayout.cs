@@ -35,7 +35,7 @@ internal sealed class MemberLayout
             }
         }
 
-        if (!HasKeys && Count > 0 && members.All(static m => (m.Traits & (MemberTraits.NotWritten | MemberTraits.OmitsNull)) == 0))
+        if (!HasKeys && Count > 0 && members.All(static m => !m.Traits.HasFlag(MemberTraits.NotWritten)))
         {
             MessagePackPrimitives.TryWriteArrayHeader(header, (uint)Count, out var length);
             Names = [.. header[..length], .. Prefixes.SelectMany(static p => p.Bytes)];
@@ -75,7 +75,6 @@ internal sealed class MemberLayout
             }
         }
 
-        Check?.CheckUnknown(name);
         return -1;
     }
 

@@ -28,12 +28,9 @@ public enum MemberTraits
     /// <summary>It has a public setter in a type whose setters may affect each other. It's set first, and again if it has changed.</summary>
     SetFirst = 32,
 
-    /// <summary>Nil means that it's missing, because a peer that doesn't send it leaves a gap in the array.</summary>
+    /// <summary>Nil means that it's missing: it's a gap in an array of members, or a protobuf field that isn't set.</summary>
     NilIsMissing = 64,
 
     /// <summary>It may be a view of other members, so it's set after them.</summary>
     SetLast = 128,
-
-    /// <summary>It's left out while it isn't set, which its getter shows as null.</summary>
-    OmitsNull = 256,
 }

@@ -161,7 +161,7 @@ public ref struct MessageWriter
 
     /// <summary>Writes what comes before an object's members, and returns the layout for them.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal MemberLayout BeginObject(MemberLayout layout, int count)
+    internal MemberLayout BeginObject(MemberLayout layout)
     {
         if (ExpectsRepeats)
         {
@@ -172,7 +172,7 @@ public ref struct MessageWriter
         var number = _omitted is null || layout.ByPosition is null ? -1 : _omitted.Add(layout);
         if (number < 0)
         {
-            WriteHeader(!layout.HasKeys, count);
+            WriteHeader(!layout.HasKeys, layout.Count);
             return layout;
         }
 

@@ -15,14 +15,12 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
 {
     private readonly MemberLayout _layout;
     private readonly Type? _openType = typeof(T).IsSealed ? null : typeof(T);
-    private readonly int[] _omissible;
 
     /// <summary>Creates the codec.</summary>
     /// <param name="members">The members in their order on the wire. The key is -1 if they travel by name.</param>
     protected ObjectCodec(params (string Name, int Key, MemberTraits Traits)[] members)
     {
         _layout = new(members);
-        _omissible = [.. Enumerable.Range(0, members.Length).Where(i => members[i].Traits.HasFlag(MemberTraits.OmitsNull))];
     }
 
     internal MemberLayout Layout => _layout;
@@ -41,13 +39,7 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             DerivedValues<T>.Check(value.GetType());
         }
 
-        var count = _layout.Count;
-        foreach (var index in _omissible)
-        {
-            count -= GetMember(value, index) is null ? 1 : 0;
-        }
-
-        var members = new MemberCursor(writer.BeginObject(_layout, count));
+        var members = new MemberCursor(writer.BeginObject(_layout));
         try
         {
             writer.Enter();

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
@@ -14,16 +13,14 @@ internal interface IProtobufCodec
     ProtobufField[] Fields { get; }
 }
 
-/// <summary>Writes a protobuf message as bytes or as a map. It reads both, because a new field can change the form.</summary>
+/// <summary>Writes a message in protobuf's encoding. It also reads a map of the members, which is what JSON becomes.</summary>
 internal sealed class ProtobufCodec<T>(
-    MessageCodec<T> members, Func<T, byte[]>? write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
+    MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
     : MessageCodec<T>, IProtobufCodec, IMemberCheck
 {
     public ITypeShape MembersShape => members.Shape;
 
     public ProtobufField[] Fields => field ??= Array.ConvertAll(fields(), static f => ProtobufField.Parse(f.Name, f.Layout));
-
-    private ILookup<string, ProtobufField> BySpelling => field ??= Fields.ToLookup(static f => Normalize(f.Name));
 
     private ProtobufCostCheck<IProtobufCodec> CostCheck => field ??= new(this, ListFields);
 
@@ -37,9 +34,9 @@ internal sealed class ProtobufCodec<T>(
 
     public override void Write(ref MessageWriter writer, T value)
     {
-        if (write is null || value is null)
+        if (value is null)
         {
-            members.Write(ref writer, value);
+            writer.WriteNil();
         }
         else
         {
@@ -56,7 +53,7 @@ internal sealed class ProtobufCodec<T>(
             return parse(new(bytes));
         }
 
-        if (write is not null && members is ObjectCodec<T> codec)
+        if (members is ObjectCodec<T> codec)
         {
             codec.Layout.Check ??= this;
         }
@@ -64,18 +61,18 @@ internal sealed class ProtobufCodec<T>(
         return members.Read(ref reader);
     }
 
-    /// <summary>A sender's naming policy changes the names, and the values would be lost.</summary>
-    public void CheckUnknown(ReadOnlySpan<byte> name)
-    {
-        if (BySpelling[Normalize(Encoding.UTF8.GetString(name))].FirstOrDefault() is { } meant)
-        {
-            throw new InvalidDataException($"Expected protobuf, but found a map with another spelling of {meant.Name}");
-        }
-    }
-
-    /// <summary>A map can have several fields of a oneof, and the last field would win.</summary>
     public void CheckPresent(in MemberCursor cursor)
     {
+        // Protobuf lets a field be renamed. In a map, its value would be lost.
+        for (var index = 0; cursor.HasUnknown && index < Fields.Length; index++)
+        {
+            if (!cursor.IsSeen(index))
+            {
+                throw new InvalidDataException($"Expected protobuf, but found a map that may have {Fields[index].Name} under another name");
+            }
+        }
+
+        // A map can have several fields of a oneof, and the last field would win.
         foreach (var (name, indexes) in Oneofs)
         {
             var count = 0;
@@ -91,9 +88,7 @@ internal sealed class ProtobufCodec<T>(
         }
     }
 
-    private protected override ITypeShape<T> CreateShape() => write is null ? members.Shape : CodecConverter<T>.ShapeOf(this);
-
-    private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
+    private protected override ITypeShape<T> CreateShape() => CodecConverter<T>.ShapeOf(this);
 
     private static IEnumerable<(string Layout, IProtobufCodec? Message)> ListFields(IProtobufCodec codec)
     {

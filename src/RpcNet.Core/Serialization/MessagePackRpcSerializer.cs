@@ -15,7 +15,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <summary>Creates a serializer with other options, such as custom converters. Nerdbank.MessagePack then writes all messages, which is slower.</summary>
     /// <remarks>
     /// It sends the same members as the default serializer, with one exception: under <c>PerfOverSchemaStability</c>, a type with
-    /// <c>[GenerateShape]</c> loses members that have no public setter. It doesn't read both formats of a protobuf message.
+    /// <c>[GenerateShape]</c> loses members that have no public setter.
     /// </remarks>
     public MessagePackRpcSerializer(MessagePackSerializer serializer)
     {

@@ -34,6 +34,12 @@ internal sealed class TypeComparer(ContractBaseline oldBaseline, ContractBaselin
             step.Path.Break(value.Null == NullUse.Sent ? "can now be null, which older peers refuse" : "now refuses null, which older peers can send");
         }
 
+        if (before is { Kind: WireKind.Object, Format: null } && now.Format == "protobuf" && oldValue.Type == value.Type)
+        {
+            // A file of 0.6 has most protobuf messages without their field numbers, so only the names can be compared.
+            now = now with { Format = null, Members = [.. now.Members.Select(static m => m with { WireName = null })] };
+        }
+
         step = step with { WasAttributed = step.WasAttributed || before.IsAttributed, IsAttributed = step.IsAttributed || now.IsAttributed };
         var areAlike = before.Kind == now.Kind || (step is { WasAttributed: false, IsAttributed: false } && (GainsKeys(before, now) || GainsKeys(now, before)));
         if (!areAlike || (before.Format != now.Format && now.Kind != WireKind.Enum) || before.Cases.Any() != now.Cases.Any())

@@ -79,7 +79,7 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types, Con
         },
         { Kind: MessageKind.Json } =>
             new(WireKind.Opaque) { Format = $"JSON of {declared.ToDisplayString(Unqualified)}{DescribeOptions(type)}" },
-        { Protobuf: ProtobufForm.Bytes } => new(WireKind.Object)
+        { IsProtobuf: true } => new(WireKind.Object)
         {
             Format = "protobuf",
             Members = Sort(type.Members.Select(m =>

@@ -161,7 +161,7 @@ internal sealed class CodecWriter
             MessageKind.List or MessageKind.Dictionary => CreateCollection(type, "null"),
             MessageKind.Surrogate => $"{Codecs}Surrogate<{name}, {TypeOf(type.Element!)}>(new {converter}(), {Lazy(type.Element!)})",
             MessageKind.Converted => $"{Codecs}Converted<{name}>(typeof({converter}))",
-            MessageKind.Object when type.Protobuf != ProtobufForm.None => ProtobufWriter.CreateCodec(type, name, CreateObject(type)),
+            MessageKind.Object when type.IsProtobuf => ProtobufWriter.CreateCodec(type, name, CreateObject(type)),
             MessageKind.Object => CreateObject(type),
             _ => $"{Codecs}{type.Kind}<{name}>()",
         };

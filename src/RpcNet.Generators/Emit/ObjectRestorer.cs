@@ -22,9 +22,7 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
     }
 
     private string GetAsDeclared(MessageMember member) =>
-        member.Presence is { } isSet ? $"(value.{isSet.Name} ? {accessors.Get(member.Getter!)} : null)"
-        : member is { Fallback: null, IsComputed: false } ? accessors.Get(member.Getter!)
-        : $"Get{members.IndexOf(member)}(value)";
+        member is { Fallback: null, IsComputed: false } ? accessors.Get(member.Getter!) : $"Get{members.IndexOf(member)}(value)";
 
     /// <summary>A getter may throw where no state is lost by that.</summary>
     public void WriteGetters(CodeWriter code)

@@ -45,8 +45,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             var write = member.Getter is null ? ""
                 : IsDirect(member.Type) ? $" writer.Write({GetForWriting(member)});"
                 : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {GetForWriting(member)});";
-            var statements = "writer.Next(ref members);" + write;
-            code.Line(member.Presence is { } isSet ? $"if (value.{isSet.Name}) {{ {statements} }} else members.Skip();" : statements);
+            code.Line("writer.Next(ref members);" + write);
         }
 
         code.Close();
@@ -112,8 +111,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         foreach (var i in Indexes.Where(Restorer.IsAssigned))
         {
             var member = $"({Restorer.ReadType(i)})member";
-            var isSet = _members[i].Presence is null ? "" : " && member is not null";
-            code.Line($"if (index == {i}{isSet}) {Restorer.Assign(i, Restorer.TakesItems(i) ? $"{Restorer.Reader(i)}.ItemsOf({member})" : member)}");
+            code.Line($"if (index == {i}) {Restorer.Assign(i, Restorer.TakesItems(i) ? $"{Restorer.Reader(i)}.ItemsOf({member})" : member)}");
         }
 
         code.Close();
@@ -195,8 +193,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             member.Getter is null ? "NotWritten" : null,
             Restorer.IsSetFirst(member) ? "SetFirst" : null,
             member.MayBeView ? "SetLast" : null,
-            member.Presence is null ? null : "OmitsNull",
-            member.Presence is null ? null : "NilIsMissing",
+            type.IsProtobuf && member.Type.Symbol.IsReferenceType ? "NilIsMissing" : null,
             member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
                 && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,
         ];

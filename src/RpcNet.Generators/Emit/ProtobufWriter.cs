@@ -29,7 +29,7 @@ internal static class ProtobufWriter
 
     public static string CreateCodec(MessageType type, string name, string members)
     {
-        var write = type.Protobuf == ProtobufForm.Bytes ? $"static m => {Library}.MessageExtensions.ToByteArray(CheckDepth(m, 0))" : "null";
+        var write = $"static m => {Library}.MessageExtensions.ToByteArray(CheckDepth(m, 0))";
         var fields = ProtobufTypes.Fields(type.Symbol)
             .Select(f => $"({Names.Literal(f.Name)}, LayoutOf({name}.Descriptor.Fields[{name}.{f.Name}FieldNumber]))");
         return $"MessageCodecs.Protobuf<{name}>({members}, {write}, {name}.Parser.ParseFrom, static () => [{string.Join(", ", fields)}])";
@@ -42,13 +42,12 @@ internal static class ProtobufWriter
             code.Line(Marshaler);
         }
 
-        if (types.Any(static t => t.Protobuf != ProtobufForm.None))
+        if (types.Any(static t => t.IsProtobuf))
         {
             code.Line(Layout);
         }
 
-        var written = types.Where(static t => t.Protobuf == ProtobufForm.Bytes)
-            .SelectMany(static t => ProtobufTypes.Reach(t.Symbol, _ => true));
+        var written = types.Where(static t => t.IsProtobuf).SelectMany(static t => ProtobufTypes.Reach(t.Symbol));
         foreach (var message in written.Distinct<ITypeSymbol>(SymbolEqualityComparer.Default))
         {
             WriteDepthCheck(code, message);

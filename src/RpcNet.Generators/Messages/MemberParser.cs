@@ -181,7 +181,6 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         {
             Key = MessageAttributes.Find(symbol, MessageAttributes.Nerdbank, "Key").Argument(0) as int?,
             Parameter = parameter,
-            Presence = TestedTypes.PresenceOf(symbol),
         };
         if (parameter is not null && !Constructors.Takes(types.Compilation, parameter, symbol)
             && (converter is null || !types.Compilation.HasImplicitConversion(type, parameter.Type)))

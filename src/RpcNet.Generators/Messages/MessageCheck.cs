@@ -34,7 +34,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         var losses = Losses(part, payload);
         var isForeign = !FrameworkTypes.Contains(type) && _parts.Editable(type) is null
             && !part.InMessagePackCSharp
-            && part.Type is { Kind: not (MessageKind.Attributed or MessageKind.Json), Protobuf: ProtobufForm.None };
+            && part.Type is { Kind: not (MessageKind.Attributed or MessageKind.Json), IsProtobuf: false };
         if (isForeign && Summarize(part, losses, payload, report) is { } rest)
         {
             return rest;

@@ -67,9 +67,6 @@ internal sealed class MessageMember(ISymbol symbol, string name, MessageType typ
     /// <summary>Whether it's a mutable collection with only a getter, and without a field that's known to hold it.</summary>
     public bool IsComputed { get; set; }
 
-    /// <summary>The property that says whether the member is set. If it isn't, the member is left out.</summary>
-    public IPropertySymbol? Presence { get; set; }
-
     /// <summary>The field whose value is proven to be sent.</summary>
     public IFieldSymbol? Shown { get; set; }
 

@@ -61,7 +61,7 @@ internal sealed class MessageType(ITypeSymbol symbol, string name)
     /// <summary>The JsonSerializerContext of a type that travels as JSON; null if it has none.</summary>
     public INamedTypeSymbol? JsonContext { get; set; }
 
-    public ProtobufForm Protobuf { get; set; }
+    public bool IsProtobuf { get; set; }
 
     /// <summary>Whether it's object or dynamic, so that only some values travel.</summary>
     public bool IsUntyped => Kind == MessageKind.Scalar && symbol.SpecialType == SpecialType.System_Object;

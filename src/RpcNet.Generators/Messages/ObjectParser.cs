@@ -72,7 +72,7 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
         CheckHiddenMembers();
         CheckNamesAndKeys();
         AcceptDefault();
-        type.ExceedsShape |= type.Members.Any(static m => m.ExceedsShape || m.IsFilled || m.IsComputed || m.Presence is not null)
+        type.ExceedsShape |= type.Members.Any(static m => m.ExceedsShape || m.IsFilled || m.IsComputed)
             || (type.Constructor is { } chosen ? chosen.DeclaredAccessibility != Accessibility.Public && !Constructors.IsMarked(chosen) : _symbol.IsReferenceType || _symbol.InstanceConstructors.Length > 1);
     }
 

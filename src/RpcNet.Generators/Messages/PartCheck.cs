@@ -82,7 +82,7 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
     /// <summary>State that's known to be lost would be reported a second time, with the code that uses it.</summary>
     private List<MessageLoss> Doubts(MessageType type)
     {
-        if (TestedTypes.Contains(type.Symbol) || type.Losses.Any(static l => l.Rule.Id != Rules.HiddenMember.Id))
+        if (TestedTypes.Contains(type) || type.Losses.Any(static l => l.Rule.Id != Rules.HiddenMember.Id))
         {
             return [];
         }

@@ -1,17 +1,8 @@
 using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Messages;
-
-/// <summary>How a message of Google.Protobuf is written. Its reader takes both forms.</summary>
-internal enum ProtobufForm
-{
-    None,
-
-    /// <summary>As a map of its members.</summary>
-    Members,
-    Bytes,
-}
 
 /// <summary>What the model knows about the code that protoc generates.</summary>
 internal static class ProtobufTypes
@@ -37,34 +28,27 @@ internal static class ProtobufTypes
         field is { SetMethod: null, Type: INamedTypeSymbol { Arity: > 0 } collection } ? collection.TypeArguments.Last() : field.Type;
 
     /// <summary>Returns a message and those within it.</summary>
-    public static List<ITypeSymbol> Reach(ITypeSymbol message, Func<IPropertySymbol, bool> follow)
+    public static List<ITypeSymbol> Reach(ITypeSymbol message)
     {
         List<ITypeSymbol> all = [message];
         var seen = new HashSet<ISymbol>(all, SymbolEqualityComparer.Default);
         for (var i = 0; i < all.Count; i++)
         {
-            all.AddRange(Fields(all[i]).Where(follow).Select(ValueOf).Where(seen.Add).Where(IsMessage));
+            all.AddRange(Fields(all[i]).Select(ValueOf).Where(seen.Add).Where(IsMessage));
         }
 
         return all;
     }
 
-    /// <summary>A message is a map of its members unless that would lose something. Otherwise it's protobuf's bytes.</summary>
-    public static void Parse(TypeTable types, MessageType type, Func<ITypeSymbol, bool> isConverted)
+    /// <summary>A message is written as protobuf. Its members are for reading the map that a JSON door makes of a request.</summary>
+    public static void Parse(TypeTable types, MessageType type)
     {
-        type.Kind = MessageKind.Object;
-        if (!Reach(type.Symbol, IsPlain).Any(m => IsExtendable(m) || HasOneof(m) || Fields(m).Where(IsPlain).Any(NeedsBytes)))
-        {
-            type.Protobuf = ProtobufForm.Members;
-            new ObjectParser(types, type).Parse();
-            return;
-        }
-
         var symbol = (INamedTypeSymbol)type.Symbol;
-        type.Protobuf = ProtobufForm.Bytes;
+        type.Kind = MessageKind.Object;
+        type.IsProtobuf = true;
         type.ExceedsShape = true;
         type.Constructor = symbol.InstanceConstructors.FirstOrDefault(static c => c.Parameters.IsEmpty);
-        type.Losses.AddRange(Reach(symbol, static _ => true).SelectMany(LossesOf));
+        type.Losses.AddRange(Reach(symbol).SelectMany(LossesOf));
         foreach (var field in Fields(symbol))
         {
             var slot = new Slot(symbol, field.Name, field.Type, IsField: false, IsDirect: true);
@@ -75,26 +59,15 @@ internal static class ProtobufTypes
                 IsFilled = field.SetMethod is null,
             });
         }
-
-        bool IsPlain(IPropertySymbol field) => !isConverted(field.Type) && (field.Type.Name == "MapField" || !isConverted(ValueOf(field)));
     }
-
-    private static bool IsExtendable(ITypeSymbol message) => message.AllInterfaces.Any(static i => i.Name == "IExtendableMessage");
-
-    private static bool HasOneof(ITypeSymbol message) =>
-        message.GetTypeMembers().Any(static t => t.Name.EndsWith("OneofCase", StringComparison.Ordinal));
-
-    private static bool NeedsBytes(IPropertySymbol field) =>
-        Symbols.Is(ValueOf(field), Library, "ByteString")
-        || (field.Type.IsValueType && field.ContainingType.GetMembers("Has" + field.Name).Any(static m => NumberOf(m) is null)
-            && field.ContainingType.GetMembers("Clear" + field.Name).Any());
 
     /// <summary>A partial class can add state that protobuf doesn't know.</summary>
     private static IEnumerable<MessageLoss> LossesOf(ITypeSymbol message) => Storage.Fields(message)
         .Where(static f => f.Name.Last() != '_' && f.Name != "_unknownFields" && !f.Name.StartsWith("_hasBits", StringComparison.Ordinal))
         .Select(Storage.Declaration)
         .Where(static m => !MessageAttributes.IsLeftOut(m))
-        .Select(static m => MessageLoss.OfMember(m, m.Name == "_extensions"
-            ? "extensions arrive as unknown fields. To read them, parse the message again with an ExtensionRegistry"
-            : "the message travels as protobuf. Add a field to its .proto file, or [IgnoreDataMember] to leave the member out"));
+        .Select(static m => m.Name == "_extensions"
+            ? new MessageLoss(Rules.Unproven, m, "extensions arrive as unknown fields, until an ExtensionRegistry parses them")
+            : MessageLoss.OfMember(
+                m, "the message travels as protobuf. Add a field to its .proto file, or [IgnoreDataMember] to leave the member out"));
 }

@@ -1,6 +1,3 @@
-using Microsoft.CodeAnalysis;
-using RpcNet.Generators.Roslyn;
-
 namespace RpcNet.Generators.Messages;
 
 /// <summary>
@@ -8,14 +5,6 @@ namespace RpcNet.Generators.Messages;
 /// </summary>
 internal static class TestedTypes
 {
-    public static bool Contains(ITypeSymbol type) =>
-        FrameworkTypes.Contains(type) || IsProtobuf(type) || type.ContainingAssembly.Name == "Google.Protobuf";
-
-    /// <summary>The property that says whether an optional field of a protobuf message is set.</summary>
-    public static IPropertySymbol? PresenceOf(ISymbol member) => IsProtobuf(member.ContainingType) && Storage.TypeOf(member).IsReferenceType
-        ? member.ContainingType.GetMembers("Has" + member.Name).OfType<IPropertySymbol>()
-            .FirstOrDefault(static p => p is { SetMethod: null, Type.SpecialType: SpecialType.System_Boolean })
-        : null;
-
-    private static bool IsProtobuf(ITypeSymbol type) => type.AllInterfaces.Any(static i => Symbols.Is(i, "Google.Protobuf", "IMessage"));
+    public static bool Contains(MessageType type) =>
+        type.IsProtobuf || FrameworkTypes.Contains(type.Symbol) || type.Symbol.ContainingAssembly.Name == ProtobufTypes.Library;
 }

@@ -43,11 +43,6 @@ internal sealed class TypeParser(TypeTable types)
     private INamedTypeSymbol? DeclaredConverter(ITypeSymbol type) =>
         _converters.Declared(type) is { } only && types.CanCreate(only) ? only : null;
 
-    /// <summary>Whether the application converts the type of a protobuf field.</summary>
-    private bool IsConvertedField(ITypeSymbol type) => !type.IsValueType
-        && (Converters.Named(type, type) ?? _converters.Setting(type, "Marshaler")
-            ?? (type.Name == "ByteString" ? DeclaredConverter(type) : null)) is not null;
-
     private bool ParseCustom(MessageType type)
     {
         var symbol = type.Symbol;
@@ -116,7 +111,7 @@ internal sealed class TypeParser(TypeTable types)
         }
         else if (ProtobufTypes.IsMessage(symbol))
         {
-            ProtobufTypes.Parse(types, type, IsConvertedField);
+            ProtobufTypes.Parse(types, type);
         }
         else if (symbol is INamedTypeSymbol { EnumUnderlyingType: { } number })
         {

@@ -48,17 +48,29 @@ public sealed class OwnSerializerTests
     }
 
     [Fact]
-    public void Protobuf_WhoseBytesHaveAMarshaler_StaysAMap()
+    public async Task Baseline_WithProtobufByName_AcceptsTheSameFieldsOnly()
     {
-        const string Marshaler = "[assembly: TypeShapeExtension(typeof(Google.Protobuf.ByteString), Marshaler = typeof(X))]";
-        Assert.Equal(ProtobufForm.Members, ContractMessages.Of(Compile(Marshaler + Message + Bytes + "1; }"), default).Find("X")!.Protobuf);
+        var byName = Message.Replace("Parser, Descriptor", "Other", StringComparison.Ordinal);
+        const string Field = "partial class X { public int A { get; set; } public const int AFieldNumber = 1; }";
+        var project = new BaselineProject(BaselineProject.Write(Compile(byName + Field)));
+
+        Assert.DoesNotContain(await project.AnalyzeAsync(Compile(Message + Field)), static d => d.Contains("RPCNET021"));
+        Assert.Contains(await project.AnalyzeAsync(Compile(Message + Field.Replace("int A ", "long A "))), static d => d.Contains("RPCNET021"));
+    }
+
+    [Fact]
+    public async Task Baseline_WhenAProtobufFieldIsRenamed_AcceptsIt()
+    {
+        var project = new BaselineProject(BaselineProject.Write(Compile(Message + Bytes + "1; }")));
+        var renamed = Bytes.Replace(" B ", " C ").Replace("BField", "CField");
+
+        Assert.DoesNotContain(await project.AnalyzeAsync(Compile(Message + renamed + "1; }")), static d => d.Contains("RPCNET021"));
     }
 
     [Theory]
     [InlineData("public record X(int A);", Context, "as JSON of X")]
     [InlineData(Context, "[JsonSourceGenerationOptions(UseStringEnumConverter = true)]" + Context, "UseStringEnumConverter")]
     [InlineData("public record X(object A);", "public record X(string A);", "from object to string")]
-    [InlineData(Message, Message + Bytes + "1; }", "as protobuf")]
     [InlineData(Message + Bytes + "1; }", Message + Bytes + "2; }", "field 2")]
     public async Task Baseline_WhenTheFormatChanges_ReportsIt(string before, string now, string change)
     {

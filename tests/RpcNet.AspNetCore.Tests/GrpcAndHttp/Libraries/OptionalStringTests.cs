@@ -12,8 +12,4 @@ public sealed class OptionalStringTests
     public void OptionalString_UnsetOrEmpty_ArrivesSo() =>
         Assert.All([new Note(), new Note { Title = "" }, new Note { Footer = "a" }], sent =>
         Assert.All(Wire.Copies(sent), copy => Assert.Equal((sent.HasTitle, sent.HasFooter, sent), (copy.HasTitle, copy.HasFooter, copy))));
-
-    [Fact]
-    public void OptionalString_Unset_IsLeftOutOfTheMapThatRelease03Reads() =>
-        Assert.Equal([0x82, 0xA4, .. "Text"u8, 0xA0, 0xA6, .. "Footer"u8, 0xA0], Wire.Write(new Note { Footer = "" }));
 }

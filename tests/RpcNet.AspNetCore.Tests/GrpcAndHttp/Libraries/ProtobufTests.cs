@@ -26,20 +26,10 @@ public sealed class ProtobufTests
         Wire.AssertArrives(WithBytes.Parser.ParseFrom(new WithOneof { Second = 1 }.ToByteArray()));
 
     [Fact]
-    public void Message_ThatRelease03SendsWhole_StaysAMap() =>
-        Assert.Equal([0x81, 0xA4, .. "Text"u8, 0xA1, .. "a"u8], Wire.Write(new Label { Text = "a" }));
-
-    [Fact]
-    public void Message_WithAMapField_KeepsTheBytesOfRelease03()
+    public void Message_WithAnyFields_IsWrittenAsProtobuf()
     {
-        var message = new WithMap { Added = { ["a"] = 1 } };
-        Assert.Equal([0x82, 0xA4, .. "Text"u8, 0xA0, 0xA5, .. "Added"u8, 0x81, 0xA1, .. "a"u8, 1], Wire.Write(message));
-        Wire.AssertArrives(message);
-    }
-
-    [Fact]
-    public void Field_ThatChangesTheForm_IsReadByBothVersions()
-    {
+        Check(new Label { Text = "a" });
+        Check(new WithMap { Text = "a" });
         Check(new WithBytes { Text = "a" });
         Check(new WithOneof { Text = "a" });
         Check(new WithOptional { Text = "a" });
@@ -55,10 +45,23 @@ public sealed class ProtobufTests
     }
 
     [Fact]
+    public void Field_ThatWasRenamed_Arrives() => Assert.Equal("a", Wire.Read<Note>(Wire.Write(new Label { Text = "a" })).Title);
+
+    [Fact]
+    public void Map_WithMoreOrFewerFields_IsRead()
+    {
+        byte[] map = [0x82, 0xA4, .. "Text"u8, 0xA1, .. "a"u8, 0xA5, .. "Added"u8, 0x81, 0xA1, .. "b"u8, 1];
+        Assert.Equal(new WithMap { Text = "a", Added = { ["b"] = 1 } }, Wire.Read<WithMap>(map));
+        Assert.Equal(new Label { Text = "a" }, Wire.Read<Label>(map));
+        Assert.Equal(new Note { Text = "a" }, Wire.Read<Note>([0x82, 0xA4, .. "Text"u8, 0xA1, .. "a"u8, 0xA5, .. "Title"u8, 0xC0]));
+    }
+
+    [Fact]
     public void Map_ThatWouldBeMisread_IsRefused()
     {
         Wire.AssertNotRead<WithOneof>([0x82, 0xA5, .. "First"u8, 0xA0, 0xA6, .. "Second"u8, 0], "oneof 'choice'");
-        Wire.AssertNotRead<WithOneof>([0x81, 0xA4, .. "text"u8, 0xA0], "another spelling of Text");
+        Wire.AssertNotRead<WithOneof>([0x81, 0xA4, .. "text"u8, 0xA0], "Text under another name");
+        Wire.AssertNotRead<Label>([0x81, 0xA5, .. "Title"u8, 0xA1, .. "a"u8], "Text under another name");
     }
 
     [Fact]
