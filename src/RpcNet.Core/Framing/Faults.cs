@@ -4,7 +4,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Framing;
 
-/// <summary>Creates the faults of calls, and reads and writes them.</summary>
+/// <summary>Creates the faults of calls, and reads them.</summary>
 internal static class Faults
 {
     /// <summary>Clients recognize this message, so it must not change.</summary>
@@ -26,73 +26,6 @@ internal static class Faults
             SerializedError = extension.Fault?.Error,
             ValidationErrors = extension.Fault?.Invalid ?? ReadOnlyDictionary<string, string[]>.Empty,
         };
-    }
-
-    /// <summary>
-    /// Writes the extension of a FAULT frame. If it exceeds the peer's limit, the response metadata is omitted first, then the details, the
-    /// trailers and the error's data. Of the invalid members, the first ones stay.
-    /// </summary>
-    /// <param name="fault">The fault.</param>
-    /// <param name="answer">The metadata and trailers of the call's context. The fault's own trailers are added to them.</param>
-    /// <param name="maxBytes">The peer's limit.</param>
-    /// <param name="output">The buffer to write to.</param>
-    /// <returns>Whether all of the fault was written.</returns>
-    public static bool WriteExtension(RpcFaultException fault, in FrameExtension answer, int maxBytes, PooledBufferWriter output)
-    {
-        var extension = new FrameExtension
-        {
-            Message = fault.Message,
-            Fault = fault is { Details.IsEmpty: true, SerializedError: null, ValidationErrors.Count: 0 }
-                ? null
-                : new() { Details = fault.Details, Error = fault.SerializedError, Invalid = fault.ValidationErrors },
-            Metadata = answer.Metadata,
-            Ticket = fault.SlotTicket,
-            Slot = fault.SlotTerms,
-            Trailers = Join(answer.Trailers, fault.Trailers),
-        };
-        if (TryWrite(extension) || (extension.Metadata is not null && TryWrite(extension with { Metadata = null })))
-        {
-            return true;
-        }
-
-        const string Note = " (details and trailers omitted, since they exceed the caller's limit)";
-        var error = fault.ErrorName is { } name ? new SerializedError(name) : null;
-        var room = Math.Max(0, (maxBytes - Note.Length - 16 - (error?.Name.Length + 8 ?? 0)) / 3);
-        var message = (fault.Message.Length > room ? fault.Message[..room] : fault.Message) + Note;
-        var count = fault.ValidationErrors.Count;
-        while (!TryWrite(new() { Message = message, Fault = new() { Error = error, Invalid = fault.ValidationErrors.Take(count).ToDictionary() } }) && count > 0)
-        {
-            count = count * 3 / 4;
-        }
-
-        return false;
-
-        bool TryWrite(in FrameExtension candidate)
-        {
-            var start = output.Count;
-            candidate.Write(output);
-            var fits = output.Count - start <= maxBytes;
-            output.Truncate(fits ? output.Count : start);
-            return fits;
-        }
-    }
-
-    private static RpcMetadata? Join(RpcMetadata? first, RpcMetadata second)
-    {
-        if (first is not { Count: > 0 } || ReferenceEquals(first, second))
-        {
-            return second;
-        }
-
-        if (second.Count == 0)
-        {
-            return first;
-        }
-
-        var both = new RpcMetadata();
-        both.AddAll(first);
-        both.AddAll(second);
-        return both;
     }
 
     /// <summary>The server's answer to a call whose caller has left.</summary>

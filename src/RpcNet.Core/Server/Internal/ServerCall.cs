@@ -270,7 +270,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         try
         {
             var maxBytes = Parts.Settings.MaxMetadataBytes;
-            if (!Faults.WriteExtension(fault, Context?.ResponseExtension ?? default, maxBytes, buffer) && fault.ErrorName is { } error)
+            if (!new FaultWriter(maxBytes, buffer).Write(fault, Context?.ResponseExtension ?? default) && fault.ErrorName is { } error)
             {
                 LogErrorTooLarge(Parts.Dispatcher.Logger, error, Method.Descriptor.FullName, maxBytes);
             }
@@ -387,6 +387,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         return method.IsBuiltIn || !isInLane ? null : Parts.Memory.FindRefusal(Memory);
     }
 
-    [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
+    [LoggerMessage(1121, LogLevel.Warning, "The data of {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
     private static partial void LogErrorTooLarge(ILogger logger, string error, string method, int limit);
 }

@@ -85,6 +85,46 @@ public sealed class ErrorDeliveryTests : IAsyncLifetime
         Assert.Equal([eventId], _warnings.Ids);
     }
 
+    [Theory]
+    [InlineData("x", 8_200)]
+    [InlineData("😀", 100_000)]
+    public async Task Error_WithALongMessage_ArrivesWithItsDataAndAShortenedText(string letter, int count)
+    {
+        var text = string.Concat(Enumerable.Repeat(letter, count));
+        _exchange.OnCall = (_, _) => throw new WordyException(text);
+
+        var error = await Assert.ThrowsAsync<OutOfStockException>(PingAsync);
+
+        Assert.Equal("tea", error.Sku);
+        Assert.StartsWith(text[..1000], error.Message);
+        Assert.DoesNotContain('\uFFFD', error.Message);
+        Assert.Empty(_warnings.Ids);
+    }
+
+    [Fact]
+    public async Task Error_WithLargeTrailers_ArrivesWithItsData()
+    {
+        _exchange.OnCall = (call, _) =>
+        {
+            call.Trailers.Add("report", new string('x', 10_000));
+            throw new SoldOutException();
+        };
+
+        Assert.Equal("all", (await Assert.ThrowsAsync<OutOfStockException>(PingAsync)).Sku);
+    }
+
+    [Fact]
+    public async Task Fault_WithALongMessage_KeepsItsDetailsAndTrailers()
+    {
+        _exchange.OnCall = static (_, _) =>
+            throw new RpcFaultException(RpcStatusCode.NotFound, new string('x', 10_000), new byte[] { 1 }) { Trailers = { { "tray", "2" } } };
+
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(PingAsync);
+
+        Assert.Equal((1, "2"), (fault.Details.Length, fault.Trailers["tray"]));
+        Assert.Contains("shortened", fault.Message);
+    }
+
     private async Task PingAsync() => await _host.CreateClient<IDeclaringExchange>().PingAsync();
 
     private Task<RpcFaultException> CallWithAsync(IReadOnlyList<RpcDeclaredError> errors)
@@ -106,6 +146,11 @@ public sealed class ErrorDeliveryTests : IAsyncLifetime
     }
 
     private sealed class SoldOutException() : OutOfStockException("all", 0);
+
+    private sealed class WordyException(string text) : OutOfStockException("tea", 2)
+    {
+        public override string Message => text;
+    }
 
     private sealed class BrokenException() : OutOfStockException("", 0)
     {
