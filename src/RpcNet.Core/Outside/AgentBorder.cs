@@ -12,12 +12,13 @@ internal sealed class AgentBorder(IEnumerable<string> named)
     private static readonly string[] OfRequests =
     [
         "accept", "accept-language", "grpc-internal-encoding-request", "grpc-internal-host", "user-agent", "x-forwarded-for",
+        OutsideHeaders.PreviousAttempts,
     ];
 
     private static readonly string[] OfResponses =
     [
-        "content-disposition", "content-language", "etag", "grpc-status-details-bin", "last-modified", "retry-after",
-        SharedAnswers.PrivateTrailer,
+        "content-disposition", "content-language", "etag", "last-modified", "retry-after",
+        OutsideHeaders.RetryPushback, OutsideHeaders.RichStatus, SharedAnswers.PrivateTrailer,
     ];
 
     private readonly FrozenSet<string> _toAgent = named.Concat(OfRequests).ToFrozenSet(StringComparer.OrdinalIgnoreCase);

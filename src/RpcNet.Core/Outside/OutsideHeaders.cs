@@ -8,8 +8,13 @@ namespace RpcNet;
 /// <summary>Converts between the HTTP headers of a caller outside and the metadata of its call, for every door that HTTP reaches.</summary>
 internal static class OutsideHeaders
 {
+    /// <summary>The trailer in which a gRPC service says when to try again. A negative number means never.</summary>
+    public const string RetryPushback = "grpc-retry-pushback-ms";
+
+    public const string PreviousAttempts = "grpc-previous-rpc-attempts";
+    public const string RichStatus = "grpc-status-details-bin";
+
     private const string ForwardedFor = "x-forwarded-for";
-    private const string RichStatus = "grpc-status-details-bin";
 
     private static readonly SearchValues<char> KeyCharacters = SearchValues.Create("-._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
@@ -18,6 +23,10 @@ internal static class OutsideHeaders
         StringComparer.OrdinalIgnoreCase,
         "accept-encoding", "connection", "content-encoding", "content-length", "content-type", "expect", "host", "keep-alive", "proxy-authorization",
         "proxy-connection", "te", "trailer", "transfer-encoding", "upgrade");
+
+    /// <summary>The names of gRPC that are meant for the two ends of a call, not for one connection.</summary>
+    private static readonly FrozenSet<string> OfGrpcCalls = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase, PreviousAttempts, RetryPushback, RichStatus);
 
     /// <summary>Cookies are secrets of the web site, and the trace travels with the current activity.</summary>
     private static readonly FrozenSet<string> OfTheGateway = FrozenSet.Create(
@@ -41,7 +50,8 @@ internal static class OutsideHeaders
     }
 
     /// <summary>Whether a name belongs to HTTP or gRPC, so that metadata mustn't use it.</summary>
-    public static bool IsReserved(string name) => OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && name != RichStatus);
+    public static bool IsReserved(string name) =>
+        OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && !OfGrpcCalls.Contains(name));
 
     public static bool IsKey(string? name) => name is { Length: > 0 } && !name.AsSpan().ContainsAnyExcept(KeyCharacters);
 

@@ -6,7 +6,7 @@ namespace RpcNet;
 /// </summary>
 internal static class SiteMetadata
 {
-    /// <summary>No outside caller can send a key that begins with "grpc-".</summary>
+    /// <summary>No outside caller can send a key that begins with "grpc-rpcnet-".</summary>
     private const string Prefix = "grpc-rpcnet-site-";
 
     /// <summary>Returns the options of an outside call after its filters. The standard keys of credentials keep the caller's values.</summary>

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace RpcNet.Grpc.Calls;
 
-/// <summary>The metadata that stands for HTTP headers of gRPC. Gateways drop "grpc-" headers, so an outside caller can't set it.</summary>
+/// <summary>The metadata that stands for HTTP headers of gRPC. Gateways drop these names, so an outside caller can't set it.</summary>
 internal static class CallHeaders
 {
     /// <summary>The "grpc-encoding" of the request, under the name that grpc-dotnet's clients give it in their metadata.</summary>

@@ -35,6 +35,22 @@ public sealed class GatewayTests
         Assert.Equal(0, deployment.Script.Started);
     }
 
+    [Theory(Timeout = Limit)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task NegativePushback_StopsTheRetriesOfTheCallerAndOfTheGateway(bool isIdempotent)
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        deployment.Script.OnCall = static (_, _) =>
+            throw new RpcFaultException(RpcStatusCode.Unavailable, "Not again.") { Trailers = { { "grpc-retry-pushback-ms", "-1" } } };
+        var probe = new Probe.ProbeClient(deployment.Front.Grpc);
+
+        var call = isIdempotent ? probe.ReadAsync(new Note()) : probe.AskAsync(new Note());
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+
+        Assert.Equal(("-1", 1), (failure.Trailers.GetValue("grpc-retry-pushback-ms"), deployment.Script.Started));
+    }
+
     [Fact(Timeout = Limit)]
     public async Task MalformedMessage_IsInvalidArgument()
     {

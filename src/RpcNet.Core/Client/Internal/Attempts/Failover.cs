@@ -102,7 +102,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private bool IsRunning => With(Standing.Running).Count > 0;
 
     /// <summary>Whether a fault at one server ends a hedged call. Otherwise the call waits for the other server.</summary>
-    public static bool EndsHedgedCall(RpcFaultException fault) => fault is { ErrorName: not null }
+    public static bool EndsHedgedCall(RpcFaultException fault) => RetryPolicy.ForbidsRetry(fault) || fault is { ErrorName: not null }
         or { ValidationErrors.Count: > 0 }
         or { MayHaveExecuted: true, Status: not RpcStatusCode.Unavailable };
 

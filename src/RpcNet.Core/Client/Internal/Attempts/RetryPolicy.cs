@@ -54,6 +54,7 @@ internal static class RetryPolicy
             { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.Unimplemented } =>
                 call.HasOtherServer ? new(RetryAction.OtherServer, RetryCost.None, "the server can't take it") : Fail("no server can take it"),
             { ErrorName: not null } => Fail("the service has answered with a declared error"),
+            _ when ForbidsRetry(fault) => Fail("the service has asked for no retry"),
             { MayHaveExecuted: true } when !call.IsIdempotent => Fail("it may have run and isn't idempotent"),
             { Origin: FaultOrigin.Backpressure } => new(RetryAction.Wait, RetryCost.None, "the server has no room for it yet"),
             { Origin: FaultOrigin.Connection } =>
@@ -68,6 +69,9 @@ internal static class RetryPolicy
         };
         return Limit(decision, call);
     }
+
+    /// <summary>Whether a service has sent gRPC's negative pushback.</summary>
+    public static bool ForbidsRetry(RpcFaultException fault) => fault.Trailers[OutsideHeaders.RetryPushback] is ['-', ..];
 
     /// <summary>Ends a call that can't pay for a decision with one of its attempts.</summary>
     public static RetryDecision Limit(RetryDecision decision, in RetryState call) =>
