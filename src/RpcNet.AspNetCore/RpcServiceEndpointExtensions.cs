@@ -60,7 +60,7 @@ public static partial class RpcServiceEndpointExtensions
         sockets.MaxReadBufferSize = ReadAhead.Limit(sockets.MaxReadBufferSize);
         var backend = ServiceBackend.Find(contract, client, services);
         var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.AspNetCore.Services");
-        var binder = new ContractBinder<TService>(methods ?? (static _ => true), backend.Implementation);
+        var binder = new ContractBinder<TService>(methods ?? (static _ => true), backend.Implementation, logger);
         contract.Bind(binder);
         binder.Omitted.ForEach(omitted => LogOmitted(logger, omitted.Method.FullName, omitted.Reason));
         var group = endpoints.MapGroup("").WithTags(contract.ServiceName);

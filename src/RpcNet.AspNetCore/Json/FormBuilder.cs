@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.Logging;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
@@ -19,7 +20,7 @@ namespace RpcNet.AspNetCore.Json;
 /// <summary>Builds the forms of one method's types from their shapes, and from the attributes of System.Text.Json. Not for concurrent use.</summary>
 /// <remarks>Its methods throw <see cref="NotSupportedException"/> for a type that JSON can't carry, with the end of a sentence.</remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only MapRpcService leads here, and it warns.")]
-internal sealed class FormBuilder
+internal sealed class FormBuilder(ILogger logger)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
@@ -249,12 +250,15 @@ internal sealed class FormBuilder
     {
         var form = Remember(shape, new ObjectForm { Type = shape.Type });
         form.Protobuf = MessageRegistry.FindAs<IProtobufCodec>(shape.Type)?.Fields;
-        form.Members = new MemberIndex([.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(shape.Type, m.Property, m.IsRequired, m.IsNotNull))]);
+        var input = new ObjectInput(shape, logger);
+        form.Members = new MemberIndex(
+            [.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
         return form;
     }
 
-    private JsonMember BuildMember(Type owner, IPropertyShape property, bool isRequired, bool isNotNull)
+    private JsonMember BuildMember(ObjectInput input, IPropertyShape property, bool isRequired, bool isNotNull)
     {
+        var owner = input.Type;
         var declaration = FindDeclaration(owner, property.Name);
         var ignore = FindIgnoreCondition(owner, declaration);
         var annotations = declaration switch
@@ -268,7 +272,8 @@ internal sealed class FormBuilder
             : !HasOwnConverter(property.AttributeProvider) ? Build(property.PropertyType, isNotNull, annotations)
             : HasMemberWith<JsonIgnoreAttribute>(property.PropertyType.Type) ? throw new NotSupportedException($"the converter of {owner.Name}.{property.Name} would show members with [JsonIgnore]")
             : OrNull(AnyForm.WithoutNull, !isNotNull);
-        var isRead = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading);
+        var isHidden = ignore is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading;
+        var isRead = !isHidden && input.CanSet(property);
         var name = declaration?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? ToJsonName(property.Name);
         var mayBeMissing = !isRead || form is NullableForm || ignore == JsonIgnoreCondition.WhenWritingDefault;
         return new JsonMember(name, WireNameOf(property), form)
@@ -277,6 +282,8 @@ internal sealed class FormBuilder
             IsRead = isRead,
             IsWritten = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting),
             Substitute = isRequired && mayBeMissing ? CreateEmpty(property.PropertyType, isNotNull, open: []) ?? Nil : null,
+            CreateSubstitute = input.FindInitialValue(property),
+            OnIgnored = isRead || isHidden ? null : input.CreateNotice(property),
             Omitted = ignore == JsonIgnoreCondition.WhenWritingNull ? Nil
                 : ignore == JsonIgnoreCondition.WhenWritingDefault ? CreateEmpty(property.PropertyType, isNotNull: false, open: [])
                 : null,

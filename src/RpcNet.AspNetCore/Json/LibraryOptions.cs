@@ -124,10 +124,6 @@ internal static class LibraryOptions
             {
                 type.Properties.Remove(property);
             }
-            else if (property is { Get: not null, Set: null, AttributeProvider: PropertyInfo { SetMethod: not null } settable })
-            {
-                property.Set = settable.SetValue;
-            }
         }
     }
 

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.Logging;
 using RpcNet.JsonForms;
 using RpcNet.Messages;
 using RpcNet.Serialization;
@@ -21,10 +22,16 @@ internal sealed class MethodForms
     /// <param name="declaration">The method of the interface.</param>
     /// <param name="describeRequest">Passes the types of the arguments to a visitor.</param>
     /// <param name="describeResult">Passes the type of the result or of a streamed item to a visitor; null for a Stream.</param>
+    /// <param name="logger">Learns of members that a request has but can't set.</param>
     /// <exception cref="NotSupportedException">JSON can't carry a type. The message is the end of a sentence.</exception>
-    public MethodForms(RpcMethod method, MethodInfo declaration, Func<IRpcPayloadVisitor, bool> describeRequest, Func<IRpcPayloadVisitor, bool>? describeResult)
+    public MethodForms(
+        RpcMethod method,
+        MethodInfo declaration,
+        Func<IRpcPayloadVisitor, bool> describeRequest,
+        Func<IRpcPayloadVisitor, bool>? describeResult,
+        ILogger logger)
     {
-        var builder = new FormBuilder();
+        var builder = new FormBuilder(logger);
         var parameters = method.ParameterNames.Select(name => Array.Find(declaration.GetParameters(), p => p.Name == name)).ToList();
         var arguments = Collect(describeRequest, index => parameters.ElementAtOrDefault(index) is { } known ? builder.Nullability.Create(known) : null);
         Arguments = new ArgumentsForm([.. arguments.Select((argument, i) =>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RpcNet.AspNetCore.Json;
 using RpcNet.Framing;
 using RpcNet.Hosting.Authorization;
@@ -6,7 +7,7 @@ using RpcNet.Serialization;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Finds the methods of a contract that HTTP can carry, and why it can't carry the others.</summary>
-internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted, Type? implementation) : IRpcMethodBinder<TService>
+internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted, Type? implementation, ILogger logger) : IRpcMethodBinder<TService>
     where TService : class
 {
     private const string TakesMessages = "it takes a stream of messages";
@@ -72,7 +73,7 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted, T
             if (obstacle is null)
             {
                 var declaration = MethodAttributes.FindDeclarations(typeof(TService), method)[0];
-                var forms = new MethodForms(method, declaration, request.Describe, describeResult);
+                var forms = new MethodForms(method, declaration, request.Describe, describeResult, logger);
                 var response = describeResult is null ? ResponseKind.Bytes
                     : method.Kind == RpcMethodKind.ServerStreaming ? ResponseKind.Events
                     : forms.Result is null ? ResponseKind.None

@@ -42,6 +42,11 @@ internal sealed class ObjectForm : JsonForm
             json.Read();
             if (index < 0 || !members[index].IsRead)
             {
+                if (index >= 0 && members[index].OnIgnored?.Invoke() is { } refusal)
+                {
+                    throw payload.Error(json.TokenStartIndex, refusal, $".{members[index].Name}");
+                }
+
                 json.Skip();
                 continue;
             }
@@ -90,11 +95,12 @@ internal sealed class ObjectForm : JsonForm
             {
                 var member = members[i];
                 var first = payload.Buffer.Count;
-                payload.Buffer.Write(member.IsRequired
+                var substitute = member.IsRequired
                     ? throw payload.Error(position, payload.Dialect.Missing(member.Expected), $".{member.Name}")
-                    : member.Substitute);
-                values[i] = member.Substitute is null ? default : first..payload.Buffer.Count;
-                count -= member.Substitute is null ? 1 : 0;
+                    : member.CreateSubstitute?.Invoke() ?? member.Substitute;
+                payload.Buffer.Write(substitute);
+                values[i] = substitute is null ? default : first..payload.Buffer.Count;
+                count -= substitute is null ? 1 : 0;
             }
         }
 

@@ -59,6 +59,7 @@ public sealed class ExtensibleTables
 
 public sealed class FilledTables
 {
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public ConcurrentDictionary<long, int> Map { get; } = [];
 }
 

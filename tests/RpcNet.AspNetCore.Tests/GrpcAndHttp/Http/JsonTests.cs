@@ -102,7 +102,7 @@ public sealed class JsonTests(StoreFixture store) : IClassFixture<StoreFixture>
     [InlineData("Place", """{"order":{"id":1,"lines":[{"sku":"a","qty":2,"price":1.50}]}}""", """{"id":"1","lines":[{"sku":"a","qty":2,"price":1.50}],"note":"3"}""")]
     [InlineData("Place", "\uFEFF{\"new\":{},\"Priority\":9,\"ORDER\":{\"Lines\":[],\"new\":[1],\"Id\":1}}", """{"id":"1","lines":[],"note":"9"}""")]
     [InlineData("Load", "", """{"name":"ann","balance":0}""")]
-    [InlineData("Load", """{"account":{"name":"a","passwordHash":"x","isAdmin":true,"adm":true,"tenant":"x","nickname":"n","balance":5}}""", """{"name":"a","nickname":"n","balance":5}""")]
+    [InlineData("Load", """{"account":{"name":"a","passwordHash":"x","isAdmin":true,"adm":true,"tenant":"x","nickname":"n","balance":5}}""", """{"name":"a","nickname":"n","balance":0}""")]
     [InlineData("Pay", """{"payment":{"amount":1,"due":"2026-01-31","$type":"Invoice"}}""", """{"$type":"Invoice","amount":1,"due":"2026-01-31"}""")]
     [InlineData("Pay", """{"payment":{"$type":"Card","amount":1,"number":"4"}}""", """{"$type":"Card","amount":1,"number":"4"}""")]
     [InlineData("Pay", """{"payment":{"$type":"GiftCard","amount":1,"number":"4","from":"a"}}""", """{"$type":"GiftCard","amount":1,"number":"4","from":"a"}""")]
