@@ -50,24 +50,32 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Assert.Contains("ok: test host", output);
     }
 
-    /// <summary>With an older version, a program of 0.6 wouldn't load, or would lose a fix. Decision 5 has the reasons.</summary>
+    /// <summary>An older version has a known vulnerability. Decision 5 has the reasons.</summary>
     [Theory]
-    [InlineData("Google.Protobuf", "3.36.2")]
     [InlineData("Grpc.AspNetCore.Server", "2.85.0")]
-    [InlineData("KubernetesClient", "21.0.8")]
-    [InlineData("MessagePack", "3.1.12")]
-    [InlineData("Microsoft.Extensions.AI.Abstractions", "10.11.1")]
-    [InlineData("Microsoft.Extensions.Configuration.Binder", "10.0.1")]
-    [InlineData("Microsoft.Extensions.ServiceDiscovery", "10.11.1")]
-    [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "8.23.0")]
-    [InlineData("Nerdbank.MessagePack", "1.4.104")]
-    [InlineData("Npgsql", "10.0.3")]
-    [InlineData("OpenTelemetry.Api", "1.20.1")]
-    public void Dependency_OfAReleasedProgram_IsNewEnough(string package, string needed)
+    [InlineData("KubernetesClient", "17.0.14")]
+    [InlineData("MessagePack", "3.1.9")]
+    [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "7.1.2")]
+    [InlineData("Nerdbank.MessagePack", "1.2.4")]
+    [InlineData("Npgsql", "8.0.3")]
+    [InlineData("OpenTelemetry.Api", "1.15.3")]
+    public void Dependency_WithAnAdvisory_HasItsFix(string package, string fixedIn)
     {
         var required = Version.Parse(ReadOldestVersions()[package]);
 
-        Assert.True(required >= Version.Parse(needed), $"Programs need {package} {needed}, but would get {required}.");
+        Assert.True(required >= Version.Parse(fixedIn), $"{package} is fixed in {fixedIn}, but programs would get {required}.");
+    }
+
+    [Theory]
+    [InlineData("Google.Protobuf", "3.33.0")]
+    [InlineData("Microsoft.Extensions.ServiceDiscovery", "10.0.0")]
+    [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "8.0.1")]
+    [InlineData("Npgsql", "9.0.3")]
+    public void Dependency_ThatApplicationsName_CanStayOnItsVersion(string package, string named)
+    {
+        var required = Version.Parse(ReadOldestVersions()[package]);
+
+        Assert.True(required <= Version.Parse(named), $"An application on {package} {named} would fail with NU1605.");
     }
 
     /// <summary>Returns the versions of our packages, and the lower bounds of their dependencies.</summary>
