@@ -31,9 +31,13 @@ internal sealed class MessageShapes : ITypeShapeProvider
 
     /// <summary>Returns the shape that has the members, also for a protobuf message and for <see cref="Declared"/>.</summary>
     public static ITypeShape Resolve(ITypeShape shape) =>
-        (HasConverter(shape, typeof(DeclaredConverter<>)) ? RpcShapes.FindRegistered(shape.Type)
+        (HasConverter(shape, typeof(UnionConverter<>)) ? UnionOf(shape.Type)?.CasesShape
+            : HasConverter(shape, typeof(DeclaredConverter<>)) ? RpcShapes.FindRegistered(shape.Type)
             : CodecOf<IProtobufCodec>(shape)?.MembersShape)
         ?? shape;
+
+    /// <summary>Returns the codec of a type with derived types; null for other types.</summary>
+    public static IUnionCodec? UnionOf(Type type) => MessageRegistry.FindAs<IUnionCodec>(type);
 
     /// <summary>Returns the codec for which a shape stands, if it's of the given kind.</summary>
     public static TCodec? CodecOf<TCodec>(ITypeShape shape) =>

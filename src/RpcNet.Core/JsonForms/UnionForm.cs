@@ -8,11 +8,14 @@ namespace RpcNet.JsonForms;
 /// <param name="discriminator">The name of that property.</param>
 internal sealed class UnionForm(string discriminator) : JsonForm
 {
-    public const string DefaultDiscriminator = "$type";
+    public const string DefaultDiscriminator = UnionTags.InlineName;
 
     public string Discriminator => discriminator;
 
     public Case[] Cases { get; set; } = [];
+
+    /// <summary>The case for a derived type that isn't among the cases; null if such a value is refused.</summary>
+    public Case? Fallback { get; set; }
 
     private string Names => string.Join(" or ", Cases.Where(static c => c.Name is not null).Select(static c => $"\"{c.Name}\"").Distinct());
 
@@ -59,6 +62,18 @@ internal sealed class UnionForm(string discriminator) : JsonForm
         json.WriteEndObject();
     }
 
+    /// <summary>Returns null for the base type. An inline tag stays in the payload, among the members.</summary>
+    private static object? ReadTag(ref MessageReader payload)
+    {
+        if (payload.NextType == MessagePackType.Map)
+        {
+            var ahead = payload;
+            return UnionTags.TryFindInline(ref ahead) ? ReadName(ref ahead) : null;
+        }
+
+        return payload.ReadHeader(isMap: false) == 2 ? ReadName(ref payload) : throw new RpcSerializationException("A derived type has no tag.");
+    }
+
     private Case ReadCase(ref MessageReader payload)
     {
         foreach (var known in Cases)
@@ -73,12 +88,19 @@ internal sealed class UnionForm(string discriminator) : JsonForm
         // A peer needn't write tags in their shortest form.
         for (byte[] prefix = []; ;)
         {
-            var tag = payload.ReadHeader(isMap: false) == 2
-                ? ReadName(ref payload)
-                : throw new RpcSerializationException("A derived type has no tag.");
+            var tag = ReadTag(ref payload);
             prefix = Extend(prefix, tag);
-            var found = Array.Find(Cases, c => c.Prefix.StartsWith(prefix))
-                ?? throw new RpcSerializationException($"No derived type has the tag '{tag}'.");
+            if (Array.Find(Cases, c => c.Prefix.StartsWith(prefix)) is not { } found)
+            {
+                var fallback = Fallback ?? throw new RpcSerializationException($"No derived type has the tag '{tag}'.");
+                if (fallback.Members?.Places is null)
+                {
+                    UnionTags.SkipNested(ref payload);
+                }
+
+                return fallback;
+            }
+
             if (found.Prefix.Length == prefix.Length)
             {
                 return found;
@@ -114,7 +136,7 @@ internal sealed class UnionForm(string discriminator) : JsonForm
         try
         {
             var name = payload.GetText(json);
-            return Array.Find(Cases, c => c.Name == name) ?? throw payload.Unexpected(json, Names, reason: "");
+            return Array.Find(Cases, c => c.Name == name) ?? Fallback ?? throw payload.Unexpected(json, Names, reason: "");
         }
         catch (JsonInputException e)
         {

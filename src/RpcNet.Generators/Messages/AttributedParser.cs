@@ -25,9 +25,10 @@ internal static class AttributedParser
             }
         }
 
+        DerivedTypes.ParseFallback(types, type);
         if (symbol.IsAbstract)
         {
-            type.UnsupportedReason = type.Cases.Count == 0 ? $"'{type.Name}' is abstract and has no [Union] that names its derived types" : null;
+            type.UnsupportedReason ??= type.Cases.Count == 0 ? $"'{type.Name}' is abstract and has no [Union] that names its derived types" : null;
             return;
         }
 

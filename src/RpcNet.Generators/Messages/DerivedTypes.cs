@@ -5,16 +5,24 @@ namespace RpcNet.Generators.Messages;
 /// <summary>Finds the derived types that a base type names.</summary>
 internal static class DerivedTypes
 {
+    private const string Json = "System.Text.Json.Serialization";
+
     public static bool AreNamed(ITypeSymbol type) => Attributes(type).Count > 0;
 
     /// <summary>Returns false if only PolyType can tell the cases.</summary>
     public static bool Parse(TypeTable types, MessageType type)
     {
-        foreach (var attribute in Attributes(type.Symbol))
+        var attributes = Attributes(type.Symbol);
+        if (attributes.Count == 0)
+        {
+            attributes = InlineAttributes(types, type.Symbol);
+            type.HasInlineTags = attributes.Count > 0;
+        }
+
+        foreach (var attribute in attributes)
         {
             var declared = (INamedTypeSymbol)attribute.Argument(0)!;
-            var derived = Converters.Close(declared, type.Symbol)!;
-            if (!types.CanName(derived) || !types.Compilation.HasImplicitConversion(derived, type.Symbol))
+            if (Close(types, declared, type.Symbol) is not { } derived)
             {
                 type.Cases.Clear();
                 type.NeedsShape = true;
@@ -23,28 +31,94 @@ internal static class DerivedTypes
 
             var name = attribute.Named("Name") as string ?? attribute.Argument(1) as string ?? DefaultName(declared, declared.ContainingType);
             var tag = (attribute.Named("Tag") ?? attribute.Argument(1)) is int number and >= 0 ? number : (int?)null;
-            if (type.Cases.Any(c => c.Tag == tag && (tag is not null || c.Name == name)))
-            {
-                type.UnsupportedReason = $"two of its derived types have the name or tag '{tag ?? (object)name}'";
-            }
-
-            type.Cases.Add(new MessageCase(types.Get(derived), name, tag));
+            Add(type, new MessageCase(types.Get(derived), name, tag));
             type.ExceedsShape |= attribute.AttributeClass!.Name == "JsonDerivedTypeAttribute";
         }
 
+        ParseFallback(types, type);
         return true;
     }
 
-    /// <summary>[JsonDerivedType] counts only on an abstract type. Any other type has a format without it, which deployed peers use.</summary>
+    /// <summary>Finds what a receiver makes of an unknown tag. The type's cases must be known.</summary>
+    public static void ParseFallback(TypeTable types, MessageType type)
+    {
+        var isAttributed = type.Kind == MessageKind.Attributed;
+        if (MessageAttributes.Find(type.Symbol, "RpcNet", "RpcFallbackType").Argument(0) is not INamedTypeSymbol declared)
+        {
+            // System.Text.Json can't create an abstract type either, and fails.
+            var ignoresUnknown = MessageAttributes.Find(type.Symbol, Json, "JsonPolymorphic").Named("IgnoreUnrecognizedTypeDiscriminators") is true;
+            if (ignoresUnknown && type.Cases.Count > 0 && !type.Symbol.IsAbstract && !isAttributed)
+            {
+                type.Fallback = type;
+            }
+        }
+        else if (type.Cases.Count == 0)
+        {
+            type.UnsupportedReason = $"'{type.Name}' has [RpcFallbackType], but names no derived types";
+        }
+        else if (Close(types, declared, type.Symbol) is not { IsAbstract: false } symbol
+            || (types.Get(symbol) != type && (AreNamed(symbol) || InlineAttributes(types, symbol).Count > 0)))
+        {
+            type.UnsupportedReason = $"its fallback type '{declared.Name}' must be an accessible type that derives from '{type.Name}', "
+                + "isn't abstract, and names no derived types";
+        }
+        else
+        {
+            var fallback = type.Fallback = types.Get(symbol);
+            var isListed = type.Cases.Any(c => c.Type == fallback);
+            if (!isListed && isAttributed)
+            {
+                type.UnsupportedReason = $"its fallback type '{declared.Name}' needs a [Union] on '{type.Name}'";
+            }
+            else if (!isListed && fallback != type)
+            {
+                // A receiver may pass the value on.
+                Add(type, new MessageCase(fallback, DefaultName(declared, declared.ContainingType), Tag: null));
+            }
+        }
+
+        type.ExceedsShape |= type.Fallback is not null && !isAttributed;
+    }
+
+    private static void Add(MessageType type, MessageCase added)
+    {
+        if (type.Cases.Any(c => c.Tag == added.Tag && (added.Tag is not null || c.Name == added.Name)))
+        {
+            type.UnsupportedReason = $"two of its derived types have the name or tag '{added.Tag ?? (object)added.Name}'";
+        }
+
+        type.Cases.Add(added);
+    }
+
+    /// <summary>Returns null if generated code can't use the type as a case.</summary>
+    private static ITypeSymbol? Close(TypeTable types, INamedTypeSymbol declared, ITypeSymbol baseType)
+    {
+        var derived = Converters.Close(declared, baseType)!;
+        return types.CanName(derived) && types.Compilation.HasImplicitConversion(derived, baseType) ? derived : null;
+    }
+
     private static List<AttributeData> Attributes(ITypeSymbol type) =>
         new[]
         {
             MessageAttributes.All(type, "PolyType", "DerivedTypeShape"),
             MessageAttributes.All(type, MessageAttributes.DataContracts, "KnownType"),
-            type.IsAbstract ? MessageAttributes.All(type, "System.Text.Json.Serialization", "JsonDerivedType") : [],
+            type.IsAbstract ? MessageAttributes.All(type, Json, "JsonDerivedType") : [],
         }
         .Select(static all => all.Where(static a => a.Argument(0) is INamedTypeSymbol).ToList())
         .FirstOrDefault(all => all.Count > 0 && type.IsReferenceType) ?? [];
+
+    /// <summary>
+    /// [JsonDerivedType] on a class that isn't abstract. Deployed peers read such a class as a plain map, so the tag travels within
+    /// the map. An array of members with keys has no place for it.
+    /// </summary>
+    private static List<AttributeData> InlineAttributes(TypeTable types, ITypeSymbol type)
+    {
+        var usable = MessageAttributes.All(type, Json, "JsonDerivedType")
+            .Where(a => a.Argument(0) is INamedTypeSymbol declared && Close(types, declared, type) is not null).ToList();
+        var hasKeys = usable.Count > 0 && Storage.Hierarchy(type).SelectMany(static t => t.GetMembers())
+            .Any(static m => MessageAttributes.Find(m, MessageAttributes.Nerdbank, "Key") is not null);
+        return type.IsReferenceType && !hasKeys ? usable : [];
+    }
 
     /// <summary>The name that PolyType gives a case, such as "Added_Int32".</summary>
     private static string DefaultName(ITypeSymbol type, INamedTypeSymbol? scope)
