@@ -7,12 +7,12 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace RpcNet.Generators.CodeFixes;
 
-/// <summary>RPCNET020, 021, 022, 025: writes the current contracts to the project's rpc.contract.json.</summary>
+/// <summary>RPCNET020, 021, 025: writes the current contracts to the project's rpc.contract.json.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 public sealed class AcceptBaselineFix : CodeFixProvider
 {
     /// <inheritdoc/>
-    public override ImmutableArray<string> FixableDiagnosticIds => ["RPCNET020", "RPCNET021", "RPCNET022", "RPCNET025"];
+    public override ImmutableArray<string> FixableDiagnosticIds => ["RPCNET020", "RPCNET021", "RPCNET025"];
 
     /// <summary>Not needed: a single fix accepts all changes.</summary>
     public override FixAllProvider? GetFixAllProvider() => null;

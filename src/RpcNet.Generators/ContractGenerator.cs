@@ -60,13 +60,14 @@ public sealed class ContractGenerator : IIncrementalGenerator
             }
         });
 
-        var writing = context.AnalyzerConfigOptionsProvider.Select(
-            static (options, _) => BaselineCheck.IsWriting(options.GlobalOptions));
-        var files = context.AdditionalTextsProvider.Combine(context.AnalyzerConfigOptionsProvider)
-            .Where(static file => BaselineFile.IsMarked(file.Left, file.Right)).Collect();
-        var needsBaseline = writing.Combine(files).Select(static (source, _) => source.Left || !source.Right.IsEmpty);
-        var baseline = needsBaseline.Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
-            source.Left ? GeneratedBaseline.Write(source.Right, cancellationToken) : null);
+        var settings = context.AnalyzerConfigOptionsProvider.Select(static (options, _) => BaselineSettings.Of(options));
+        var files = context.AdditionalTextsProvider.Combine(settings)
+            .Where(static file => file.Right.IsBaseline(file.Left)).Select(static (file, _) => file.Left).Collect();
+        var baseline = settings.Combine(files).Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
+        {
+            var ((settings, files), compilation) = source;
+            return settings.FileName is null ? null : BaselineUpdate.Generate(compilation, settings, files.FirstOrDefault(), cancellationToken);
+        });
         context.RegisterSourceOutput(baseline, static (output, text) =>
         {
             if (text is not null)

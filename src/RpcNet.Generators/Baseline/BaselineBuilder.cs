@@ -23,7 +23,28 @@ internal sealed class BaselineBuilder
         _declared = payloads.ToLookup(static p => p.Type.ToDisplayString(Symbols.Full), static p => p.Type);
     }
 
-    public static ContractBaseline Build(MessageModel model, CancellationToken cancellationToken)
+    public static ContractBaseline Build(Compilation compilation, CancellationToken cancellationToken)
+    {
+        var release = ReleaseCode.Of(compilation, cancellationToken);
+        return ContractParser.ParseAll(release, cancellationToken).Any()
+            ? Build(ContractMessages.Of(release, cancellationToken), cancellationToken)
+            : new ContractBaseline();
+    }
+
+    /// <summary>Describes the contracts in the terms of a file of version 1.</summary>
+    public static ContractBaseline BuildNames(Compilation compilation, CancellationToken cancellationToken)
+    {
+        var baseline = new ContractBaseline { HasOnlyNames = true };
+        foreach (var contract in ContractParser.ParseAll(ReleaseCode.Of(compilation, cancellationToken), cancellationToken))
+        {
+            baseline.Services[contract.ServiceName] = new(
+                contract.Methods.ToDictionary(static m => m.WireName, static m => Signature(m, static (name, _, _) => new(name))), StringComparer.Ordinal);
+        }
+
+        return baseline;
+    }
+
+    private static ContractBaseline Build(MessageModel model, CancellationToken cancellationToken)
     {
         var compilation = model.Types.Compilation;
         var baseline = new ContractBaseline();
@@ -46,15 +67,6 @@ internal sealed class BaselineBuilder
             builder._types.Finish(cancellationToken);
         }
 
-        return baseline;
-    }
-
-    /// <summary>Describes a contract in the terms of a file of version 1.</summary>
-    public static ContractBaseline BuildNames(ContractModel contract)
-    {
-        var baseline = new ContractBaseline { HasOnlyNames = true };
-        baseline.Services[contract.ServiceName] = new(
-            contract.Methods.ToDictionary(static m => m.WireName, static m => Signature(m, static (name, _, _) => new(name))), StringComparer.Ordinal);
         return baseline;
     }
 

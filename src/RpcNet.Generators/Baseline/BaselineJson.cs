@@ -7,6 +7,7 @@ internal static class BaselineJson
 {
     public static string Write(ContractBaseline baseline) => Object(
         ("version", "2"),
+        ("revision", "1"),
         ("services", Map(baseline.Services, static methods => Map(methods, Method))),
         ("types", Map(baseline.Types, Type))) + "\n";
 
@@ -24,7 +25,8 @@ internal static class BaselineJson
         ("key", Value(type.Key)),
         ("element", Value(type.Element)),
         ("members", List(type.Members)),
-        ("cases", List(type.Cases)));
+        ("cases", List(type.Cases)),
+        ("fallback", Value(type.Fallback)));
 
     private static string? Value(BaselineValue? value) => value is null ? null : "{ " + string.Join(", ", Fields(
         ("name", value.Name.Length == 0 ? null : Quote(value.Name)),

@@ -43,7 +43,7 @@ internal sealed class BaselineReader
 
     private ContractBaseline ReadAll(JsonFields root)
     {
-        var baseline = ReadServices(root, new ContractBaseline(), ReadMethod);
+        var baseline = ReadServices(root, new ContractBaseline { LacksInlineTags = root.Find<string>("revision") is null }, ReadMethod);
         foreach (var name in _types.Values.Keys)
         {
             baseline.Types[name] = ReadType(_types.Get<JsonFields>(name));
@@ -61,7 +61,7 @@ internal sealed class BaselineReader
 
     private BaselineType ReadType(JsonFields type)
     {
-        type.AllowOnly("kind", "format", "messagePackObject", "key", "element", "members", "cases");
+        type.AllowOnly("kind", "format", "messagePackObject", "key", "element", "members", "cases", "fallback");
         var name = type.Get<string>("kind");
         if (!Enum.IsDefined(typeof(WireKind), name) || !Enum.TryParse(name, out WireKind kind))
         {
@@ -76,6 +76,7 @@ internal sealed class BaselineReader
             Element = Find(type, "element"),
             Members = ReadList(type, "members", kind == WireKind.Enum ? ReadLabel : ReadValue),
             Cases = ReadList(type, "cases", ReadValue),
+            Fallback = Find(type, "fallback"),
         };
     }
 

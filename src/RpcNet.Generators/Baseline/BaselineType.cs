@@ -31,6 +31,9 @@ internal enum WireKind
 /// <summary>What a type looks like on the wire.</summary>
 internal sealed record BaselineType(WireKind Kind)
 {
+    /// <summary>The format of a type whose derived types have their tag among their members.</summary>
+    public const string InlineTags = "inline tags";
+
     /// <summary>What else decides the bytes: a converter, an enum's underlying type, a grid's rank, an error's status, an opaque type's name.</summary>
     public string? Format { get; init; }
 
@@ -45,6 +48,9 @@ internal sealed record BaselineType(WireKind Kind)
     public IReadOnlyList<BaselineValue> Members { get; init; } = [];
 
     public IReadOnlyList<BaselineValue> Cases { get; init; } = [];
+
+    /// <summary>The type as which a receiver reads a derived type that it doesn't know; null if it refuses the value.</summary>
+    public BaselineValue? Fallback { get; init; }
 
     /// <summary>One name for all scalars that hold the same values in the same bytes; null if the type isn't a scalar.</summary>
     public static string? ScalarFormat(string name) => name switch

@@ -6,6 +6,9 @@ internal sealed class ContractBaseline
     /// <summary>Whether it comes from a file of version 1, which has only the C# names of the methods' types.</summary>
     public bool HasOnlyNames { get; init; }
 
+    /// <summary>Whether it comes from a file without "revision", whose writer ignored [JsonDerivedType] on a class that isn't abstract.</summary>
+    public bool LacksInlineTags { get; init; }
+
     /// <summary>Services and their methods, by their wire names.</summary>
     public SortedDictionary<string, SortedDictionary<string, BaselineMethod>> Services { get; } =
         new(StringComparer.Ordinal);

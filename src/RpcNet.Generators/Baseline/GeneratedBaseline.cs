@@ -1,5 +1,4 @@
 using Microsoft.CodeAnalysis;
-using RpcNet.Generators.Contracts;
 
 namespace RpcNet.Generators.Baseline;
 
@@ -11,27 +10,29 @@ internal static class GeneratedBaseline
 {
     public const string FileName = "rpc.contract.g.cs";
 
-    /// <summary>The build targets remove these lines.</summary>
+    /// <summary>The build targets look for these lines.</summary>
     private const string Start = "#if RPCNET_CONTRACT_BASELINE\n", End = "#endif\n";
 
-    public static string Write(Compilation compilation, CancellationToken cancellationToken) =>
-        Start + BaselineJson.Write(Build(compilation, cancellationToken)) + End;
+    /// <param name="verdict">One line that tells the build targets what to do.</param>
+    public static string Write(ContractBaseline current, string verdict) =>
+        $"// {verdict.Replace('\n', ' ').Replace('\r', ' ')}\n{Start}{BaselineJson.Write(current)}{End}";
 
     /// <summary>Prefers what the generator saw. The compilation also has the code of other generators, which no written file would match.</summary>
     public static ContractBaseline ReadOrBuild(Compilation compilation, CancellationToken cancellationToken)
     {
-        var text = compilation.SyntaxTrees.LastOrDefault(static t => t.FilePath.EndsWith(FileName, StringComparison.Ordinal))?.GetText(cancellationToken);
+        var tree = compilation.SyntaxTrees.LastOrDefault(static t => t.FilePath.EndsWith(FileName, StringComparison.Ordinal));
+        var text = tree?.GetText(cancellationToken).ToString() ?? "";
+        var start = text.IndexOf(Start, StringComparison.Ordinal);
         try
         {
-            return text is null ? Build(compilation, cancellationToken) : BaselineReader.Read(text.ToString().Replace(Start, "").Replace(End, ""));
+            return start < 0
+                ? BaselineBuilder.Build(compilation, cancellationToken)
+                : BaselineReader.Read(text.Substring(start + Start.Length).Replace(End, ""));
         }
         catch (FormatException)
         {
             // Code that doesn't compile can have a name twice.
-            return Build(compilation, cancellationToken);
+            return BaselineBuilder.Build(compilation, cancellationToken);
         }
     }
-
-    private static ContractBaseline Build(Compilation compilation, CancellationToken cancellationToken) =>
-        BaselineBuilder.Build(ContractMessages.Of(compilation, cancellationToken), cancellationToken);
 }

@@ -1,6 +1,6 @@
 namespace RpcNet.Generators.Baseline;
 
-/// <summary>Decides which members, constants and derived types a type can gain, lose or move.</summary>
+/// <summary>Decides which members and constants a type can gain, lose or move.</summary>
 internal static class MemberRules
 {
     public static void CheckMembers(ChangePath path, Pairing members, BaselineType before, BaselineType now)
@@ -34,13 +34,6 @@ internal static class MemberRules
         added.ForEach(member => CheckAbsent(path.Member(member), member, before, "is new"));
     }
 
-    public static void CheckCases(ChangePath path, Pairing cases)
-    {
-        cases.Moved.ForEach(c => path.Break($"changed the tag of its derived type {c.Now.Name} from {c.Before.Identity} to {c.Now.Identity}"));
-        cases.Removed.ForEach(c => path.Break($"no longer has the derived type {c.Name} with the tag {c.Identity}"));
-        cases.Added.ForEach(c => path.Break($"has the new derived type {c.Name}, which older peers refuse"));
-    }
-
     public static void CheckConstants(ChangePath path, BaselineType before, BaselineType now)
     {
         var constants = new Pairing(before.Members, now.Members);
@@ -68,7 +61,7 @@ internal static class MemberRules
     }
 
     /// <summary>Checks a member that the <paramref name="other"/> version doesn't have.</summary>
-    private static void CheckAbsent(ChangePath path, BaselineValue member, BaselineType other, string what)
+    public static void CheckAbsent(ChangePath path, BaselineValue member, BaselineType other, string what)
     {
         if (!member.IsOptional)
         {

@@ -3,6 +3,7 @@ namespace RpcNet.Generators.Baseline;
 /// <summary>Compares types by what travels. Each pair of types is compared once, at the shortest path that leads to it.</summary>
 internal sealed class TypeComparer(ContractBaseline oldBaseline, ContractBaseline newBaseline)
 {
+    private readonly CaseRules _cases = new(oldBaseline, newBaseline);
     private readonly Queue<Step> _pending = new();
     private readonly HashSet<(string, string, bool, bool)> _seen = [];
 
@@ -29,6 +30,12 @@ internal sealed class TypeComparer(ContractBaseline oldBaseline, ContractBaselin
     private void Compare(Step step, BaselineValue oldValue, BaselineValue value)
     {
         var (before, now) = (oldBaseline.TypeOf(oldValue), newBaseline.TypeOf(value));
+        if (oldBaseline.LacksInlineTags && now.Format == BaselineType.InlineTags)
+        {
+            // The file can't tell whether the derived types are new. Its peers read them as the base type, as they did before.
+            now = now with { Format = null, Cases = [] };
+        }
+
         if ((oldValue.Null, value.Null) is (NullUse.Sent, NullUse.Refused) or (NullUse.Refused, NullUse.Sent))
         {
             step.Path.Break(value.Null == NullUse.Sent ? "can now be null, which older peers refuse" : "now refuses null, which older peers can send");
@@ -73,7 +80,7 @@ internal sealed class TypeComparer(ContractBaseline oldBaseline, ContractBaselin
         members.Kept.ForEach(m => Follow(path.Member(m.Now), m.Before, m.Now));
 
         var cases = new Pairing(before.Cases, now.Cases);
-        MemberRules.CheckCases(path, cases);
+        _cases.Check(path, cases, before, now, Follow);
         cases.Kept.ForEach(c => Follow(path.Append($"({c.Now.Name})"), c.Before, c.Now));
 
         void Follow(ChangePath to, BaselineValue? old, BaselineValue? value) => _pending.Enqueue(step with { Path = to, Before = old, Now = value });

@@ -99,6 +99,8 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types, Con
                 .Where(m => (m.Getter is not null || type.Kind == MessageKind.Attributed) && !ObjectParser.IsUnusedData(m.Symbol))
                 .Select(m => DescribeMember(m, declared, type.Kind == MessageKind.Attributed))),
             Cases = Sort(type.Cases.Select(c => Label(Describe(c.Type, c.Type.Symbol, NullUse.Refused), c.Type.Symbol.Name, c.Name, c.Tag))),
+            Format = type.HasInlineTags ? BaselineType.InlineTags : null,
+            Fallback = type.Fallback is { } fallback ? Describe(fallback, fallback.Symbol, NullUse.Refused) : null,
         },
         _ => new(WireKind.Opaque) { Format = declared.ToDisplayString(Unqualified) },
     };

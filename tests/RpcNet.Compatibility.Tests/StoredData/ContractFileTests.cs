@@ -32,7 +32,7 @@ public sealed class ContractFileTests(Versions versions)
         ("decimal Money", "string Money", "RPCNET021"),
         ("Tag = 2", "Tag = 3", "RPCNET021"),
         ("[RpcError<SoldOutException>]", "", "RPCNET021"),
-        ("string? Note = null", "string? Note = null, string? Gift = null", "RPCNET022"),
+        ("string? Note = null", "string Gift, string? Note = null", "RPCNET021"),
     ];
 
     public static IEnumerable<TheoryDataRow<string, string, string, string>> Changes =>
@@ -44,7 +44,6 @@ public sealed class ContractFileTests(Versions versions)
     public async Task Contracts_UnchangedSinceVersion1_OnlyGetTheHintToUpgrade() => Assert.Equal(
         [("RPCNET025", DiagnosticSeverity.Info)], (await AnalyzeAsync(Version1, static source => source)).Select(static d => (d.Id, d.Severity)).Distinct());
 
-    /// <summary>The analyzer reports whatever the contracts have and the file lacks, so it has read all of the file.</summary>
     [Theory]
     [InlineData(Version2)]
     [InlineData(Version2OfTheRelease)]

@@ -29,7 +29,7 @@ internal static class AnalyzerHarness
     {
         var options = new AnalyzerOptions(
             baseline is null ? [] : [new BaselineFile(baseline)],
-            new ConfigProvider(new Dictionary<string, string> { [BaselineCheck.WriteProperty] = writing ? "true" : "" }));
+            new ConfigProvider(new Dictionary<string, string> { [Generators.Baseline.BaselineSettings.WriteProperty] = writing ? "true" : "" }));
         var compilation = GeneratorHarness.WithGenerated(source);
         var diagnostics = await compilation.WithAnalyzers([new ContractAnalyzer()], options).GetAnalyzerDiagnosticsAsync();
         Assert.DoesNotContain(diagnostics, d => d.Id.StartsWith("AD", StringComparison.Ordinal));

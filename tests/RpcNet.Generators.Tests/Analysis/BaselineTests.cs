@@ -24,19 +24,19 @@ public sealed class BaselineTests
 
     public static TheoryData<string, string, string> Changes => new()
     {
-        { "AAsync", "A2", "RPCNET020,RPCNET022" },
+        { "AAsync", "A2", "RPCNET020" },
         { "ValueTask<int>", "Task<int>", "" },
         { "string? b", "string c", "" },
         { "ValueTask<int>", "ValueTask<long>", "RPCNET021" },
         { "ValueTask<int>", "ValueTask", "RPCNET021" },
         { "int a, string? b", "string? b, int a", "RPCNET021" },
         { "int a, string? b", "int a, string? b, int c", "RPCNET021" },
-        { "string? b, CancellationToken t", "string? b, int c = 1, CancellationToken t = default", "RPCNET022" },
+        { "string? b, CancellationToken t", "string? b, int c = 1, CancellationToken t = default", "" },
         { "int a, string? b", "int a", "RPCNET021" },
         { "int[]", "List<int>", "RPCNET021" },
         { "IAsyncEnumerable<string> B", "Task<string> B", "RPCNET021" },
-        { "\"s\"", "\"s2\"", "RPCNET022,RPCNET024" },
-        { "interface IService", "interface IService : IMore", "RPCNET022" },
+        { "\"s\"", "\"s2\"", "RPCNET024" },
+        { "interface IService", "interface IService : IMore", "" },
     };
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class BaselineFileTests
     private const string Written = """
         {
           "version": 2,
+          "revision": 1,
           "services": {
             "s": {
               "A": {
@@ -46,14 +47,14 @@ public sealed class BaselineFileTests
     [Theory]
     [InlineData(Written, " \n", "the file is empty")]
     [InlineData(Written, "{\n\"vers", "line 2: the file ends too early")]
-    [InlineData("    \"s\"", "<<<<<<< HEAD\n\"s\"", "line 4: a merge conflict isn't resolved")]
-    [InlineData("\"s\": {", "\"s\": {}, \"s\": {", "line 4: \"s\" appears twice")]
-    [InlineData("Note", "Id", "line 18: \"Id\" appears twice")]
-    [InlineData("\"Order\":", "\"Other\":", "line 8: \"Order\" isn't in \"types\"")]
-    [InlineData("members", "member", "line 14: \"member\" isn't known here")]
-    [InlineData("Object", "3", "line 14: the kind \"3\" isn't known")]
-    [InlineData("true", "\"yes\"", "line 18: \"optional\" has a value of the wrong type")]
-    [InlineData("\"optional\": true", "\"number\": 1e99", "line 18: \"number\" must be an integer")]
+    [InlineData("    \"s\"", "<<<<<<< HEAD\n\"s\"", "line 5: a merge conflict isn't resolved")]
+    [InlineData("\"s\": {", "\"s\": {}, \"s\": {", "line 5: \"s\" appears twice")]
+    [InlineData("Note", "Id", "line 19: \"Id\" appears twice")]
+    [InlineData("\"Order\":", "\"Other\":", "line 9: \"Order\" isn't in \"types\"")]
+    [InlineData("members", "member", "line 15: \"member\" isn't known here")]
+    [InlineData("Object", "3", "line 15: the kind \"3\" isn't known")]
+    [InlineData("true", "\"yes\"", "line 19: \"optional\" has a value of the wrong type")]
+    [InlineData("\"optional\": true", "\"number\": 1e99", "line 19: \"number\" must be an integer")]
     [InlineData("2", "3", "it has version 3, but this release of RpcNet reads only 1 and 2")]
     public void File_Damaged_NamesTheCause(string from, string to, string cause) => Assert.Equal(
         cause, Assert.Throws<FormatException>(() => BaselineReader.Read(Written.Replace(from, to, StringComparison.Ordinal))).Message);
@@ -69,10 +70,8 @@ public sealed class BaselineFileTests
     [Theory]
     [InlineData(Written, "[RpcService(\"s\")] interface IService;", "RPCNET020")]
     [InlineData(Written, Service + "record Order(long Id, string? Note = null);", "RPCNET021")]
-    [InlineData(Written, Service + "record Order(int Id);", "RPCNET022")]
     [InlineData("", Source, "RPCNET023")]
     [InlineData(Written, "", "RPCNET024")]
-    [InlineData(null, Source, "RPCNET026")]
     public async Task Diagnostic_OfNamedFile_NamesIt(string? text, string source, string id)
     {
         var project = new BaselineProject(text);
@@ -82,7 +81,7 @@ public sealed class BaselineFileTests
     [Theory]
     [InlineData(Written)]
     [InlineData(null)]
-    public async Task Project_WithoutContracts_IgnoresTheFileOfAnother(string? text) => Assert.Empty(await new BaselineProject(text, "shared").AnalyzeAsync(Compile("")));
+    public async Task Project_WithoutContracts_IgnoresTheFileOfAnother(string? text) => Assert.Empty(await new BaselineProject(text, BaselineSettings.SharedProperty).AnalyzeAsync(Compile("")));
 
     [Fact]
     public async Task Type_CompletedByAnotherGenerator_MatchesTheWrittenFile()
@@ -96,7 +95,8 @@ public sealed class BaselineFileTests
     public async Task Type_OfAnotherAssembly_IsCompared()
     {
         Assert.Equal(
-            ["RPCNET021 's/A' isn't compatible with orders.json: 'order.Total' changed from decimal to double"],
+            ["RPCNET021 's/A' isn't compatible with orders.json: 'order.Total' changed from decimal to double. "
+                + "If nothing that's deployed is affected, run 'dotnet build -p:RpcNetWriteContract=true'."],
             await new BaselineProject(Write(WithLibrary("decimal"))).AnalyzeAsync(WithLibrary("double")));
 
         static Compilation WithLibrary(string type)

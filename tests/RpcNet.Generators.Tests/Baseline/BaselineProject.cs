@@ -11,9 +11,9 @@ using RpcNet.Generators.Tests.Analysis;
 namespace RpcNet.Generators.Tests.Baseline;
 
 /// <summary>A project that names orders.json as its baseline, with the options that the build targets pass.</summary>
-internal sealed class BaselineProject(string? text, string use = "own") : AnalyzerConfigOptionsProvider
+internal sealed class BaselineProject(string? text, params string[] flags) : AnalyzerConfigOptionsProvider
 {
-    public override AnalyzerConfigOptions GlobalOptions => new Option(BaselineFile.MissingProperty, text is null ? "orders.json" : "");
+    public override AnalyzerConfigOptions GlobalOptions => new Options(flags);
 
     private AdditionalText[] Files => text is null ? [] : [new TextFile(text)];
 
@@ -23,7 +23,7 @@ internal sealed class BaselineProject(string? text, string use = "own") : Analyz
 
     public override AnalyzerConfigOptions GetOptions(SyntaxTree tree) => GlobalOptions;
 
-    public override AnalyzerConfigOptions GetOptions(AdditionalText textFile) => new Option(BaselineFile.Marker, use);
+    public override AnalyzerConfigOptions GetOptions(AdditionalText textFile) => GlobalOptions;
 
     public Compilation Generate(Compilation compilation)
     {
@@ -31,6 +31,13 @@ internal sealed class BaselineProject(string? text, string use = "own") : Analyz
             .RunGeneratorsAndUpdateCompilation(compilation, out var generated, out var failures);
         Assert.Empty(failures);
         return generated;
+    }
+
+    /// <summary>Returns what the generator tells the build targets to do.</summary>
+    public string Decide(Compilation compilation)
+    {
+        var text = BaselineUpdate.Generate(compilation, BaselineSettings.Of(this), Files.FirstOrDefault(), CancellationToken.None);
+        return text["// ".Length..text.IndexOf('\n', StringComparison.Ordinal)];
     }
 
     /// <summary>Returns the diagnostics about the baseline, and crashes of the analyzer.</summary>
@@ -46,8 +53,12 @@ internal sealed class BaselineProject(string? text, string use = "own") : Analyz
         public override SourceText GetText(CancellationToken cancellationToken = default) => SourceText.From(text);
     }
 
-    private sealed class Option(string name, string setting) : AnalyzerConfigOptions
+    private sealed class Options(string[] flags) : AnalyzerConfigOptions
     {
-        public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value) => (value = key == name ? setting : null) is not null;
+        public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value)
+        {
+            value = key == BaselineSettings.NameProperty ? "orders.json" : flags.Contains(key) ? "true" : null;
+            return value is not null;
+        }
     }
 }

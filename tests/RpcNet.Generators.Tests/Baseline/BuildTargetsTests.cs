@@ -22,16 +22,54 @@ public sealed class BuildTargetsTests : IDisposable
         WriteProject("App", "<ItemGroup><ProjectReference Include=\"../Contracts/Contracts.csproj\" /></ItemGroup>");
         WriteContract("int");
 
-        Assert.Matches(inProject.Length + onCommandLine.Length == 0 ? "^$" : "^.*warning RPCNET026.*Contracts.csproj]$", await BuildAsync(named));
-        Assert.Equal("", await BuildAsync([.. named, "-p:RpcNetWriteContract=true"]));
-        Assert.Equal([Path.GetFullPath(path, _root)], Directory.GetFiles(_root, Path.GetFileName(path), SearchOption.AllDirectories));
         Assert.Equal("", await BuildAsync(named));
+        Assert.Equal([Path.GetFullPath(path, _root)], Directory.GetFiles(_root, Path.GetFileName(path), SearchOption.AllDirectories));
 
         WriteContract("long");
-        Assert.Contains($"error RPCNET021: 's/A' isn't compatible with {Path.GetFileName(path)}: 'order.Id' changed", await BuildAsync(named), StringComparison.Ordinal);
+        Assert.Contains($"warning RPCNET021: 's/A' isn't compatible with {Path.GetFileName(path)}: 'order.Id' changed", await BuildAsync(named), StringComparison.Ordinal);
     }
 
-    private void WriteContract(string type) => File.WriteAllText(Path.Combine(_root, "Contracts", "Contract.cs"), $$"""
+    [Fact]
+    [Tier(Tier.CI)]
+    public async Task File_ByDefault_IsKeptLikeALockFile()
+    {
+        var file = Path.Combine(_root, "App", "rpc.contract.json");
+        var assembly = Path.Combine(_root, "App/obj/Debug/net10.0/App.dll");
+        WriteProject("App", "<PropertyGroup><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>");
+        WriteContract("int", "App");
+        Assert.Equal("", await BuildAsync([]));
+        var written = File.ReadAllText(file);
+        var compiled = File.GetLastWriteTimeUtc(assembly);
+        Assert.Equal("", await BuildAsync(["--no-restore"]));
+        Assert.Equal(compiled, File.GetLastWriteTimeUtc(assembly));
+
+        // The second build skips the compiler.
+        WriteContract("long", "App");
+        Assert.Matches("^.*warning RPCNET021: 's/A'.*$", await BuildAsync(["--no-restore"]));
+        Assert.Matches("^.*warning RPCNET021: 's/A'.*$", await BuildAsync(["--no-restore"]));
+        Assert.Matches("^.*error RPCNET021: 's/A'.*$", await BuildAsync(["--no-restore", "-c", "Release", "-p:RunAnalyzers=false"]));
+        Assert.Equal(written, File.ReadAllText(file));
+
+        Assert.Equal("", await BuildAsync(["--no-restore", "-p:RpcNetWriteContract=true"]));
+        Assert.Equal("", await BuildAsync(["--no-restore", "-c", "Release"]));
+    }
+
+    [Theory]
+    [Tier(Tier.Nightly)]
+    [InlineData("<RpcNetContractBaseline>false</RpcNetContractBaseline>")]
+    [InlineData("<RpcNetWriteContract>false</RpcNetWriteContract>")]
+    [InlineData("<IsTestProject>true</IsTestProject>")]
+    [InlineData("<DesignTimeBuild>true</DesignTimeBuild>")]
+    [InlineData("<RpcNetContractFile>Contract.cs/rpc.contract.json</RpcNetContractFile>")]
+    public async Task File_ThatMustNotOrCannotBeWritten_IsLeftOutSilently(string property)
+    {
+        WriteProject("App", $"<PropertyGroup>{property}</PropertyGroup>");
+        WriteContract("int", "App");
+        Assert.Equal("", await BuildAsync([]));
+        Assert.Empty(Directory.GetFiles(_root, "rpc.contract.json", SearchOption.AllDirectories));
+    }
+
+    private void WriteContract(string type, string project = "Contracts") => File.WriteAllText(Path.Combine(_root, project, "Contract.cs"), $$"""
         [RpcNet.RpcService("s")] public interface IService { System.Threading.Tasks.Task A(Order order); }
         public record Order([property: PolyType.PropertyShape(Name = "größe;'%41' $(a) @(b) \"c\\d\" #endif")] {{type}} Id, (int X, int? Y)[] Points);
         """);

@@ -28,6 +28,11 @@ internal static class Changes
         }
         """;
 
+    private const string Ignores = "[System.Text.Json.Serialization.JsonPolymorphic(IgnoreUnrecognizedTypeDiscriminators = true)]";
+    private const string GainsY =
+        "[System.Text.Json.Serialization.JsonDerivedType(typeof(X), 1)«|, System.Text.Json.Serialization.JsonDerivedType(typeof(Y), 2)»]";
+    private const string Tolerant = Ignores + GainsY;
+    private const string FallsBack = "[RpcFallbackType(typeof(U))]" + GainsY + "interface M; record X : M;";
     private const string Failure = "class Gone : Exception { public int Id { get; set; } }";
 
     public static Change[] All { get; } = [.. Members(), .. Types(), .. Keys(), .. Enums(), .. Unions(), .. Attributed(), .. Methods(), .. Nested()];
@@ -128,6 +133,16 @@ internal static class Changes
         new("!'m' changed the tag of its derived type X from 'X' to 5", "[DerivedTypeShape(typeof(X)«|, Tag = 5»)] record M; record X : M;", "new X()"),
         new("!'m' changed the tag", "[DerivedTypeShape(typeof(X), Tag = «1|2»), DerivedTypeShape(typeof(Y), Tag = «2|1»)] record M; record X : M; record Y : M;", "new X()"),
         new("!'m' has the new derived type Y", "[DerivedTypeShape(typeof(X))«|, DerivedTypeShape(typeof(Y))»] record M; record X : M; record Y : M;", "new Y()"),
+        new("", Tolerant + "record M(int A); record X(int A) : M(A); record Y(int A, int B) : M(A);"),
+        new("!'m' has the new derived type Y", "«|" + Ignores + "»" + GainsY + "record M; record X : M; record Y : M;"),
+        new("!'m' has the new derived type Y", Tolerant + "abstract record M; record X : M; record Y : M;"),
+        new("!'m' no longer reads unknown", "«" + Ignores + "|»[DerivedTypeShape(typeof(X))] record M; record X : M;"),
+        new("", "«|[RpcFallbackType(typeof(U))]» [DerivedTypeShape(typeof(X))] interface M; record X : M; record U : M;"),
+        new("", FallsBack + "record U(int A) : M; record Y(int B, int A) : M;"),
+        new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y(int B) : M;"),
+        new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y(string A) : M;"),
+        new("!'m(Y as ", FallsBack + "record U([property: Key(0)] int A) : M; record Y([property: Key(0)] int B) : M;"),
+        new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y([property: Key(0)] int A) : M;"),
         new("!'m' changed from", "«|[DerivedTypeShape(typeof(X))]» record M; record X : M;", "new M()"),
         new("!'m' changed from", "[DerivedTypeShape(typeof(X))] «|abstract» record M; record X : M;", "new «M|X»()"),
         new("!'m(X).A' was renamed", "[DerivedTypeShape(typeof(X))] interface M; record X(int «A|B») : M;", "new X(1)"),

@@ -68,7 +68,7 @@ public sealed class VerdictTests
     {
         var source = Changes.Compile(isNew, withValues: true).WithAssemblyName(isNew ? "NewContracts" : "OldContracts");
         using var image = new MemoryStream();
-        var result = new BaselineProject(null).Generate(source.WithOptions(source.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress))).Emit(image);
+        var result = new BaselineProject(text: null).Generate(source.WithOptions(source.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress))).Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics.Where(static d => d.Severity == DiagnosticSeverity.Error)));
         return Assembly.Load(image.ToArray());
     }

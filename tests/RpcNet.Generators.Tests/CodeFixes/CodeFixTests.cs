@@ -46,6 +46,7 @@ public sealed class CodeFixTests
             """
             {
               "version": 2,
+              "revision": 1,
               "services": {
                 "s": {
                   "A": {
