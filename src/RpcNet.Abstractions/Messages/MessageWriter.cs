@@ -212,7 +212,7 @@ public ref struct MessageWriter
         _position += length;
     }
 
-    private void WriteRaw(scoped ReadOnlySpan<byte> bytes)
+    internal void WriteRaw(scoped ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(Reserve(bytes.Length));
         _position += bytes.Length;

@@ -26,7 +26,10 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
     internal MemberLayout Layout => _layout;
 
     /// <inheritdoc/>
-    public sealed override void Write(ref MessageWriter writer, T value)
+    public sealed override void Write(ref MessageWriter writer, T value) => Write(ref writer, value, firstEntry: null);
+
+    /// <param name="firstEntry">A name and a value in MessagePack, for a type without keys.</param>
+    internal void Write(ref MessageWriter writer, T value, byte[]? firstEntry)
     {
         if (value is null)
         {
@@ -39,7 +42,8 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             DerivedValues<T>.Check(value.GetType());
         }
 
-        var members = new MemberCursor(writer.BeginObject(_layout));
+        var members = new MemberCursor(
+            firstEntry is null ? writer.BeginObject(_layout) : UnionTags.BeginInline(ref writer, _layout, firstEntry));
         try
         {
             writer.Enter();

@@ -16,9 +16,9 @@ internal static class UnionTags
     public static byte[] CreateInlineEntry(byte[] packedTag) => [.. PackedName, .. packedTag];
 
     /// <summary>Writes what comes before the members.</summary>
-    public static MemberLayout BeginInline(ref MessageWriter writer, MemberLayout layout, int count, byte[] entry)
+    public static MemberLayout BeginInline(ref MessageWriter writer, MemberLayout layout, byte[] entry)
     {
-        writer.WriteHeader(isMap: true, count + 1);
+        writer.WriteHeader(isMap: true, layout.Count + 1);
         writer.WriteRaw(entry);
         return layout;
     }

@@ -241,6 +241,11 @@ internal sealed class FormBuilder(ILogger logger)
                 : throw new NotSupportedException(
                     $"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own")),
         ];
+        if (MessageShapes.UnionOf(shape.Type)?.FallbackType is { } fallback)
+        {
+            union.Fallback = Array.Find(union.Cases, c => c.Form.Type == fallback);
+        }
+
         return union.Cases.GroupBy(static c => c.Name).FirstOrDefault(static same => same.DistinctBy(static c => c.Form).Count() > 1) is { } twice
             ? throw new NotSupportedException($"two types that derive from {shape.Type.Name} have the name \"{twice.Key}\"")
             : union;

@@ -159,7 +159,8 @@ internal sealed class ObjectForm : JsonForm
             var member = ReadMember(ref payload, i, isMap, out var name);
             var isGap = !isMap && payload.NextCode == MessagePackCode.Nil;
             var isOmitted = member?.Omitted is { } omitted && payload.Ahead.StartsWith(omitted);
-            if (member is null && !dialect.IgnoresUnknownMembers && !isGap)
+            var isTag = taken is not null && name is UnionTags.InlineName;
+            if (member is null && !dialect.IgnoresUnknownMembers && !isGap && !isTag)
             {
                 json.WritePropertyName(Format(name));
                 WireForm.Instance.Write(ref payload, json, dialect);

@@ -43,11 +43,9 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.MisplacedAttribute,
         Rules.BaselineMethodRemoved,
         Rules.BaselineChanged,
-        Rules.BaselineOutdated,
         Rules.BaselineUnreadable,
         Rules.BaselineServiceRemoved,
         Rules.BaselineWithoutMessages,
-        Rules.BaselineMissing,
         Rules.LostMember,
         Rules.HiddenMember,
         Rules.NeedsConverter,
@@ -80,7 +78,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
     {
         private readonly Lazy<List<Diagnostic>> _messages = new(() => CheckMessages(start.Compilation, start.Options));
         private readonly ForeignBaseCheck _foreignBases = new(start.Compilation);
-        private readonly BaselineCheck? _baseline = BaselineCheck.Of(start.Options, start.CancellationToken);
+        private readonly BaselineCheck? _baseline = BaselineCheck.Of(start.Compilation, start.Options, start.CancellationToken);
         private readonly ConcurrentBag<(string Service, INamedTypeSymbol Contract)> _services = [];
 
         public void OnType(SymbolAnalysisContext context)
@@ -104,7 +102,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
 
             if (model is not null)
             {
-                _baseline?.Check(model, context);
+                _baseline?.Check(model.ServiceName, Symbols.LocationOf(type), context.ReportDiagnostic);
             }
         }
 

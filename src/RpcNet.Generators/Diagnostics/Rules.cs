@@ -129,23 +129,19 @@ internal static class Rules
         "[RpcAffinityKey] isn't possible here",
         "[RpcAffinityKey] on '{0}' of '{1}' isn't possible: {2}");
 
+    private const string HowToAccept = " If nothing that's deployed is affected, run 'dotnet build -p:RpcNetWriteContract=true'.";
+
     public static readonly DiagnosticDescriptor BaselineMethodRemoved = Create(
         "RPCNET020",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: method removed",
-        "The method '{0}' is in {1} but no longer in the contract. Deployed callers will get Unimplemented.");
+        "The method '{0}' is in {1} but no longer in the contract. Deployed callers will get Unimplemented." + HowToAccept);
 
     public static readonly DiagnosticDescriptor BaselineChanged = Create(
         "RPCNET021",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: signature or message changed",
-        "'{0}' isn't compatible with {1}: {2}");
-
-    public static readonly DiagnosticDescriptor BaselineOutdated = Create(
-        "RPCNET022",
-        DiagnosticSeverity.Info,
-        "Contract isn't in the baseline",
-        "{1} is outdated for '{0}': {2}. Update the file, so that later changes are compared with this one.");
+        "'{0}' isn't compatible with {1}: {2}." + HowToAccept);
 
     public static readonly DiagnosticDescriptor BaselineUnreadable = Create(
         "RPCNET023",
@@ -158,7 +154,7 @@ internal static class Rules
         "RPCNET024",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: service removed",
-        "The service '{0}' is in {1} but no longer in the project. Deployed callers will get Unimplemented.",
+        "The service '{0}' is in {1} but no longer in the project. Deployed callers will get Unimplemented." + HowToAccept,
         WellKnownDiagnosticTags.CompilationEnd);
 
     public static readonly DiagnosticDescriptor BaselineWithoutMessages = Create(
@@ -166,13 +162,6 @@ internal static class Rules
         DiagnosticSeverity.Info,
         "Contract baseline doesn't cover messages",
         "{1} has version 1, so the messages of '{0}' aren't compared. To upgrade it, run 'dotnet build -p:RpcNetWriteContract=true'.");
-
-    public static readonly DiagnosticDescriptor BaselineMissing = Create(
-        "RPCNET026",
-        DiagnosticSeverity.Warning,
-        "Contract baseline is missing",
-        "'{0}' wasn't found, so the contracts aren't compared. Correct RpcNetContractFile, or create the file with 'dotnet build -p:RpcNetWriteContract=true'.",
-        WellKnownDiagnosticTags.CompilationEnd);
 
     public static readonly DiagnosticDescriptor UnknownDerivedType = Create(
         "RPCNET030",

@@ -192,7 +192,8 @@ internal sealed class CodecWriter
         var own = type.Symbol.IsAbstract ? "null" : $"new {CodecOf(type)}Codec()";
         var cases = type.Cases.Where(c => c.Type != type || !type.Symbol.IsAbstract)
             .Select(c => FormattableString.Invariant($".Add({(c.Type == type ? own : CodecOf(c.Type))}, {Names.Literal(c.Name)}, {c.Tag ?? -1})"));
-        var codec = type.Cases.Count == 0 ? own : $"new UnionCodec<{TypeOf(type)}>({own}){string.Concat(cases)}";
+        var options = (type.HasInlineTags ? ".WithInlineTags()" : "") + (type.Fallback is null ? "" : $".WithFallback<{TypeOf(type.Fallback)}>()");
+        var codec = type.Cases.Count == 0 ? own : $"new UnionCodec<{TypeOf(type)}>({own}){string.Concat(cases)}{options}";
         var needsLibrary = type.Members.Any(static m => ObjectParser.IsUnusedData(m.Symbol))
             || type.Symbol.AllInterfaces.Any(static i => Symbols.Is(i, MessageAttributes.Nerdbank, "IMessagePackSerializationCallbacks"));
         return needsLibrary ? $"{Codecs}ByLibrary({codec})" : codec;

@@ -83,6 +83,12 @@ internal sealed class MessageType(ITypeSymbol symbol, string name)
     /// <summary>With cases, a value travels as [tag, value], where the tag is nil for the type itself.</summary>
     public List<MessageCase> Cases { get; } = [];
 
+    /// <summary>Whether a case has its tag in the member "$type" instead, and the type itself has no tag.</summary>
+    public bool HasInlineTags { get; set; }
+
+    /// <summary>The case, or the type itself, as which a value with an unknown tag is read; null if the call fails.</summary>
+    public MessageType? Fallback { get; set; }
+
     /// <summary>Why no value of the type can travel; null if values can.</summary>
     public string? UnsupportedReason { get; set; }
 
