@@ -22,8 +22,8 @@ public sealed class RpcServiceAttribute(string name) : Attribute
     public bool AllowNullMembers { get; set; }
 
     /// <summary>
-    /// Whether each <see cref="DateTime"/> of this contract keeps its clock time and its kind. The default is false, so it
-    /// arrives as UTC. The option changes the format: a call with a DateTime fails unless both sides have the same value.
+    /// Whether a local <see cref="DateTime"/> of this contract keeps its clock time in another time zone. The default is false,
+    /// so it stays the same instant, as with System.Text.Json. Give both sides the same value.
     /// </summary>
     /// <remarks>
     /// The value travels as the text that System.Text.Json writes. Any offset gives a local time with the same clock time, without a

@@ -24,7 +24,7 @@ public sealed class ToolPageTests
 
         | Type | Examples |
         |---|---|
-        | Date, time | `"2026-01-31"`, `"12:30:00"`, `"2026-01-31T12:00:00Z"`. No offset means UTC, except with `PreserveDateTime`. |
+        | Date, time | `"2026-01-31"`, `"12:30:00"`, `"2026-01-31T12:00:00Z"`. Without an offset, a `DateTime` is `Unspecified`. |
         | Duration | `"30s"`, `"1h 30min"`, `"00:00:30"` |
         | Enum | `"Green"`, or `"Read, Write"` for flags |
         | Bytes | Base64, also for metadata whose name ends in `-bin` |

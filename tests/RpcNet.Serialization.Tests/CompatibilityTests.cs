@@ -113,13 +113,13 @@ public sealed class CompatibilityTests
         }
     }
 
-    [Fact]
-    public void DateTime_OfUnspecifiedKind_CountsAsUtcInBoth()
+    [Theory]
+    [InlineData(DateTimeKind.Unspecified)]
+    [InlineData(DateTimeKind.Local)]
+    public void DateTime_OfAnyKind_HasTheSameBytesInBoth(DateTimeKind kind)
     {
-        var unspecified = new DateTime(2026, 1, 2, 3, 4, 5);
-        var utc = DateTime.SpecifyKind(unspecified, DateTimeKind.Utc);
-        Assert.Equal(Write(Nerdbank, utc), Write(Nerdbank, unspecified));
-        Assert.Equal(Write(Nerdbank, utc), Write(CSharp, unspecified));
+        var time = new DateTime(2026, 1, 2, 3, 4, 5, kind);
+        Assert.Equal(Write(Nerdbank, time), Write(CSharp, time));
     }
 
     /// <summary>The differences in docs/write-services/messages.md. If one of these tests fails, update the page.</summary>

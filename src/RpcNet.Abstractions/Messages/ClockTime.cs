@@ -1,77 +1,122 @@
-using System.ComponentModel;
+using System.Buffers.Text;
 using System.Globalization;
 
 namespace RpcNet.Messages;
 
 /// <summary>
-/// The format of a <see cref="DateTime"/> with <see cref="RpcServiceAttribute.PreserveDateTime"/>: the ISO 8601 text that
-/// System.Text.Json writes. It ends with "Z" for UTC, and with the sender's offset for a local time. For serializers only.
+/// A date and time as System.Text.Json writes it: what a clock shows, then "Z" for UTC, the offset of a local time, or
+/// nothing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClockTime
+/// <param name="Clock">The time, in the zone of its writer.</param>
+/// <param name="Offset">That zone's offset from UTC. Zero unless the time is local.</param>
+internal readonly record struct ClockTime(DateTime Clock, TimeSpan Offset)
 {
-    private const string ClockFormat = "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF";
+    public const int MaxLength = ClockLength + OffsetLength;
 
-    /// <summary>Whether the contract whose message this thread writes or reads has this format.</summary>
-    public static bool IsPreserved => MessageOptions.Current.PreserveDateTime;
+    private const int SecondsLength = 19, ClockLength = 27, OffsetLength = 6;
 
-    /// <summary>Returns the text of a time.</summary>
-    public static string Format(DateTime time) => time.ToString(ClockFormat + "K", CultureInfo.InvariantCulture);
+    /// <summary>Whether this machine's clock shows the same time at that instant.</summary>
+    public bool FitsThisZone => Clock.Kind != DateTimeKind.Local || TimeZoneInfo.Local.GetUtcOffset(SameClock) == Offset;
 
-    /// <summary>Reads what <see cref="Format"/> writes. Unlike .NET's parsers, it doesn't convert to this machine's time zone.</summary>
-    /// <exception cref="InvalidDataException">The text has another format.</exception>
-    public static DateTime Parse(string? text)
+    /// <summary>The same clock time and kind, whatever this machine's zone is.</summary>
+    public DateTime SameClock
     {
-        if (!TryParse(text, out var time))
+        get
         {
-            throw new InvalidDataException("Expected a date and time such as 2026-01-31T12:00:00");
+            // An hour occurs twice when daylight saving time ends. Only a conversion tells a DateTime which it is.
+            var isRepeated = Clock.Kind == DateTimeKind.Local && TimeZoneInfo.Local.IsAmbiguousTime(Clock)
+                && TimeZoneInfo.Local.GetAmbiguousTimeOffsets(Clock).Contains(Offset);
+            return isRepeated ? Convert() : Clock;
         }
-
-        return time;
     }
 
-    /// <summary>Creates the error for a time that has the format of the option's other value.</summary>
-    public static InvalidDataException CreateMismatch()
-    {
-        var found = IsPreserved ? "a date and time as text, but found a timestamp" : "a timestamp, but found a string";
-        return new($"Expected {found}. Set PreserveDateTime = true in the contract's [RpcService] on both sides, or on neither");
-    }
+    public static ClockTime Of(DateTime time) =>
+        new(time, time.Kind == DateTimeKind.Local ? TimeZoneInfo.Local.GetUtcOffset(time) : TimeSpan.Zero);
 
-    internal static bool TryParse(ReadOnlySpan<char> text, out DateTime time)
+    /// <summary>Reads what <see cref="Format"/> writes.</summary>
+    /// <exception cref="InvalidDataException">The text has another format.</exception>
+    public static ClockTime Parse(ReadOnlySpan<byte> text) => TryParse(text, out var time)
+        ? time
+        : throw new InvalidDataException("Expected a date and time such as 2026-01-31T12:00:00");
+
+    public static bool TryParse(ReadOnlySpan<byte> text, out ClockTime time)
     {
         time = default;
-        switch (text)
+        var kind = DateTimeKind.Unspecified;
+        var offset = TimeSpan.Zero;
+        if (text is [.., (byte)'Z'])
         {
-            case [.. var clock, 'Z']:
-                return TryParseClock(clock, DateTimeKind.Utc, out time);
-            case [.. var clock, ('+' or '-') and var sign, _, _, ':', _, _]:
-                if (!TimeSpan.TryParseExact(text[(clock.Length + 1)..], @"hh\:mm", CultureInfo.InvariantCulture, out var offset)
-                    || !TryParseClock(clock, DateTimeKind.Local, out time))
-                {
-                    return false;
-                }
-
-                time = ResolveRepeatedHour(time, sign == '-' ? -offset : offset);
-                return true;
-            default:
-                return TryParseClock(text, DateTimeKind.Unspecified, out time);
+            kind = DateTimeKind.Utc;
+            text = text[..^1];
         }
-    }
-
-    private static bool TryParseClock(ReadOnlySpan<char> text, DateTimeKind kind, out DateTime time)
-    {
-        var isValid = DateTime.TryParseExact(text, ClockFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var clock);
-        time = DateTime.SpecifyKind(clock, kind);
-        return isValid;
-    }
-
-    /// <summary>An hour occurs twice when daylight saving time ends. Only a conversion from UTC tells a DateTime which it is.</summary>
-    private static DateTime ResolveRepeatedHour(DateTime local, TimeSpan offset)
-    {
-        var zone = TimeZoneInfo.Local;
-        if (zone.IsAmbiguousTime(local) && zone.GetAmbiguousTimeOffsets(local).Contains(offset))
+        else if (text is [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _])
         {
-            return DateTime.SpecifyKind(local - offset, DateTimeKind.Utc).ToLocalTime();
+            if (!TryParseOffset(text[^OffsetLength..], out offset))
+            {
+                return false;
+            }
+
+            kind = DateTimeKind.Local;
+            text = text[..^OffsetLength];
+        }
+
+        // .NET's fast parser wants all seven digits of the second. Without the "Z", it would use this machine's zone.
+        Span<byte> padded = stackalloc byte[ClockLength + 1];
+        "0000-00-00T00:00:00.0000000Z"u8.CopyTo(padded);
+        if (text.Length < SecondsLength || !text.TryCopyTo(padded[..ClockLength])
+            || !Utf8Parser.TryParse(padded, out DateTime clock, out _, 'O'))
+        {
+            return false;
+        }
+
+        time = new(DateTime.SpecifyKind(clock, kind), offset);
+        return true;
+    }
+
+    /// <summary>Returns the same instant and kind. A local time moves to this machine's zone.</summary>
+    /// <exception cref="InvalidDataException">No local time stands for that instant.</exception>
+    public DateTime ToSameInstant() => FitsThisZone ? SameClock : Convert();
+
+    /// <summary>Writes the text into a buffer of <see cref="MaxLength"/> bytes, and returns it.</summary>
+    public Span<byte> Format(Span<byte> buffer)
+    {
+        Utf8Formatter.TryFormat(DateTime.SpecifyKind(Clock, DateTimeKind.Unspecified), buffer, out _, 'O');
+        var length = buffer[..ClockLength].TrimEnd((byte)'0').TrimEnd((byte)'.').Length;
+        if (Clock.Kind == DateTimeKind.Utc)
+        {
+            buffer[length++] = (byte)'Z';
+        }
+        else if (Clock.Kind == DateTimeKind.Local)
+        {
+            buffer[length] = (byte)(Offset < TimeSpan.Zero ? '-' : '+');
+            Offset.TryFormat(buffer[(length + 1)..], out _, @"hh\:mm", CultureInfo.InvariantCulture);
+            length += OffsetLength;
+        }
+
+        return buffer[..length];
+    }
+
+    private static bool TryParseOffset(ReadOnlySpan<byte> text, out TimeSpan offset)
+    {
+        offset = default;
+        if (!byte.TryParse(text[1..3], NumberStyles.None, CultureInfo.InvariantCulture, out var hours)
+            || !byte.TryParse(text[4..], NumberStyles.None, CultureInfo.InvariantCulture, out var minutes))
+        {
+            return false;
+        }
+
+        offset = new TimeSpan(hours, minutes, 0) * (text[0] == '-' ? -1 : 1);
+        return hours < 24 && minutes < 60;
+    }
+
+    /// <summary>ToLocalTime silently stops at the ends of the range, so the result is checked.</summary>
+    private DateTime Convert()
+    {
+        var ticks = Clock.Ticks - Offset.Ticks;
+        var local = new DateTime(Math.Clamp(ticks, 0, DateTime.MaxValue.Ticks), DateTimeKind.Utc).ToLocalTime();
+        if (local.Ticks - TimeZoneInfo.Local.GetUtcOffset(local).Ticks != ticks)
+        {
+            throw new InvalidDataException("The local time has no equal in the receiver's time zone. Send it as UTC");
         }
 
         return local;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -23,13 +24,13 @@ internal sealed class ClockTimeJsonConverter : JsonConverter<DateTime>
     public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var text = reader.GetString();
-        if (ClockTime.TryParse(text, out var time))
+        if (ClockTime.TryParse(Encoding.UTF8.GetBytes(text ?? ""), out var usual))
         {
-            return time;
+            return usual.SameClock;
         }
 
         // System.Text.Json has more spellings, such as a time without seconds.
-        time = reader.TokenType == JsonTokenType.PropertyName
+        var time = reader.TokenType == JsonTokenType.PropertyName
             ? Standard.ReadAsPropertyName(ref reader, typeToConvert, options)
             : reader.GetDateTime();
         if (time.Kind == DateTimeKind.Local)

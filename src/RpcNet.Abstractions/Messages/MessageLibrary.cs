@@ -22,7 +22,7 @@ internal static class MessageLibrary
     /// <summary>Creates a serializer with the options that generated code follows. It still needs <see cref="Extend"/>.</summary>
     /// <param name="isLenient">See <see cref="MessageReader.IsLenient"/>.</param>
     public static MessagePackSerializer Create(bool isLenient) =>
-        new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default }.WithAssumedDateTimeKind(DateTimeKind.Utc);
+        new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default };
 
     /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need. The copy has its own converters.</summary>
     public static MessagePackSerializer Extend(MessagePackSerializer serializer, MessageOptions options)
@@ -30,7 +30,7 @@ internal static class MessageLibrary
         var comparers = serializer.ComparerProvider;
         return ConverterCaches.Track(Apply(options, serializer) with
         {
-            ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
+            ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance, DateTimeConverter.Instance],
             ComparerProvider = comparers is SecureComparerProvider ? CodecComparers.Instance : comparers,
         });
     }
@@ -46,10 +46,10 @@ internal static class MessageLibrary
         if (options.PreserveDateTime)
         {
             var others = serializer.Converters.Where(static c => c is not MessagePackConverter<DateTime>);
-            serializer = serializer with { Converters = [.. others, new ClockTimeConverter()] };
+            return serializer with { Converters = [.. others, DateTimeConverter.Instance] };
         }
 
-        return serializer;
+        return serializer with { Converters = [.. serializer.Converters.Select(DateTimeConverter.Extend)] };
     }
 
     private static SerializationContext Start(bool isLenient)

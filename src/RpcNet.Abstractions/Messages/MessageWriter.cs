@@ -122,10 +122,14 @@ public ref struct MessageWriter
         _position += length;
     }
 
-    /// <summary>A time of unspecified kind counts as UTC.</summary>
-    internal void WriteTimestamp(DateTime value)
+    internal void WriteDateTime(DateTime value)
     {
-        var utc = value.Kind == DateTimeKind.Local ? value.ToUniversalTime() : DateTime.SpecifyKind(value, DateTimeKind.Utc);
+        var length = DateTimeFormat.Write(value, Reserve(DateTimeFormat.MaxLength));
+        _position += length;
+    }
+
+    internal void WriteTimestamp(DateTime utc)
+    {
         MessagePackPrimitives.TryWrite(Reserve(15), utc, out var length);
         _position += length;
     }

@@ -57,7 +57,7 @@ internal sealed class ScalarCodec<T> : MessageCodec<T>
                 writer.Write(span.Ticks);
                 break;
             case DateTime time:
-                WriteDateTime(ref writer, time);
+                writer.WriteDateTime(time);
                 break;
             case DateTimeOffset time:
                 writer.WriteHeader(isMap: false, 2);
@@ -121,7 +121,7 @@ internal sealed class ScalarCodec<T> : MessageCodec<T>
         : typeof(T) == typeof(float) ? (T)(object)reader.ReadSingle()
         : typeof(T) == typeof(bool) ? (T)(object)reader.ReadBoolean()
         : typeof(T) == typeof(TimeSpan) ? (T)(object)new TimeSpan(reader.ReadInt64())
-        : typeof(T) == typeof(DateTime) ? (T)(object)ReadDateTime(ref reader)
+        : typeof(T) == typeof(DateTime) ? (T)(object)DateTimeFormat.Read(ref reader)
         : typeof(T) == typeof(DateTimeOffset) ? (T)(object)ReadOffset(ref reader)
         : typeof(T) == typeof(Guid) ? (T)(object)ReadGuid(ref reader)
         : typeof(T) == typeof(decimal) ? (T)(object)ReadDecimal(ref reader)

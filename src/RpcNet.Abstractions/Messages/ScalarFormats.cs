@@ -94,25 +94,6 @@ internal static class ScalarFormats
         return isExtension ? T.ReadBigEndian(bytes, isUnsigned) : T.ReadLittleEndian(bytes, isUnsigned);
     }
 
-    public static void WriteDateTime(ref MessageWriter writer, DateTime time)
-    {
-        if (ClockTime.IsPreserved)
-        {
-            writer.Write(ClockTime.Format(time));
-        }
-        else
-        {
-            writer.WriteTimestamp(time);
-        }
-    }
-
-    public static DateTime ReadDateTime(ref MessageReader reader) => (ClockTime.IsPreserved, reader.NextType) switch
-    {
-        (false, not MessagePackType.String) => reader.ReadTimestamp(),
-        (true, not MessagePackType.Extension) => ClockTime.Parse(reader.ReadString()),
-        _ => throw ClockTime.CreateMismatch(),
-    };
-
     public static DateTimeOffset ReadOffset(ref MessageReader reader) => reader.ReadHeader(isMap: false) == 2
         ? new DateTimeOffset(reader.ReadTimestamp()).ToOffset(TimeSpan.FromMinutes(reader.ReadInt32()))
         : throw new InvalidDataException("Expected a timestamp and an offset");

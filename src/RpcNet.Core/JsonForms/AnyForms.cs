@@ -103,7 +103,7 @@ internal sealed class WireForm : JsonForm
             MessagePackType.Boolean => ScalarForms.Boolean,
             MessagePackType.String => ScalarForms.Text,
             MessagePackType.Binary => ScalarForms.Bytes,
-            _ => null,
+            _ => DateTimeFormat.IsNext(payload) ? DateTimeForm.Default : null,
         };
         if (form is not null)
         {

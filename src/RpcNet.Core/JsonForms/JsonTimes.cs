@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using RpcNet.Input;
+using RpcNet.Messages;
 
 namespace RpcNet.JsonForms;
 
@@ -13,13 +14,8 @@ internal static partial class JsonTimes
     private const string Clock = "[0-9]{1,2}:[0-9]{2}(:[0-9]{2}([.,][0-9]+)?)?";
     private const string Offset = "(?<offset>Z|[+-][0-9]{2}(:?[0-9]{2})?)";
 
-    /// <summary>A time without an offset is UTC, as for the serializer.</summary>
     /// <exception cref="FormatException">The text isn't a date.</exception>
-    public static Reading<DateTime> ReadUtc(string text) => ReadWithOffset(text).Select(static time => time.UtcDateTime) with { Warning = null };
-
-    /// <summary>Keeps the clock time. The offset only gives the kind.</summary>
-    /// <exception cref="FormatException">The text isn't a date.</exception>
-    public static Reading<DateTime> ReadClockTime(string text)
+    public static Reading<ClockTime> ReadClockTime(string text)
     {
         var kind = Timestamp().Match(text).Groups["offset"].Value switch
         {
@@ -27,7 +23,8 @@ internal static partial class JsonTimes
             ['+' or '-', ..] => DateTimeKind.Local,
             _ => DateTimeKind.Utc,
         };
-        return ReadWithOffset(text).Select(time => DateTime.SpecifyKind(time.DateTime, kind)) with { Warning = null };
+        var reading = ReadWithOffset(text) with { Warning = null };
+        return reading.Select(time => new ClockTime(DateTime.SpecifyKind(time.DateTime, kind), time.Offset));
     }
 
     /// <exception cref="FormatException">The text isn't a date.</exception>

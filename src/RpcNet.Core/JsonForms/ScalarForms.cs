@@ -53,9 +53,7 @@ internal static class ScalarForms
             static text => new(char.Parse(text)), static (json, value) => json.WriteStringValue([value])),
         [typeof(Rune)] = new Of<Rune>(
             "rune", "string", format: null, "one character", ReadRune, static (json, value) => json.WriteStringValue(value.ToString())),
-        [typeof(DateTime)] = new Of<DateTime>(
-            "timestamp", "string", "date-time", "a date and time such as \"2026-01-31T12:00:00Z\"",
-            JsonTimes.ReadUtc, static (json, value) => json.WriteStringValue(value), TryGetUtc),
+        [typeof(DateTime)] = DateTimeForm.Default,
         [typeof(DateTimeOffset)] = new Of<DateTimeOffset>(
             "timestamp-offset", "string", "date-time", "a date and time such as \"2026-01-31T12:00:00+01:00\"",
             JsonTimes.ReadWithOffset, static (json, value) => json.WriteStringValue(value), TryGetWithOffset),
@@ -80,7 +78,7 @@ internal static class ScalarForms
     /// <summary>A description gives the range of an integer with keywords, or not at all.</summary>
     private static readonly Dictionary<string, ScalarForm> ByName = ByType.Values.Where(static s => s is not (IntegerForm or TextForm))
         .Concat([new Huge<long>("integer", "a whole number"), new Huge<ulong>("unsigned", "a whole number from 0")])
-        .Append(ClockTimeForm.Instance)
+        .Append(DateTimeForm.Preserved)
         .Distinct()
         .ToDictionary(static s => s.Name, StringComparer.Ordinal);
 
@@ -89,9 +87,9 @@ internal static class ScalarForms
     /// <summary>Returns the form that a type has in the current contract.</summary>
     public static ScalarForm? Find(Type type)
     {
-        if (type == typeof(DateTime) && ClockTime.IsPreserved)
+        if (type == typeof(DateTime) && MessageOptions.Current.PreserveDateTime)
         {
-            return ClockTimeForm.Instance;
+            return DateTimeForm.Preserved;
         }
 
         return ByType.GetValueOrDefault(type);
@@ -108,12 +106,6 @@ internal static class ScalarForms
         return json is { TokenType: JsonTokenType.Number, ValueSpan.Length: <= 20 }
             && !json.ValueSpan.ContainsAny("eE"u8)
             && json.TryGetDecimal(out value);
-    }
-
-    private static bool TryGetUtc(in Utf8JsonReader json, out DateTime value)
-    {
-        value = default;
-        return json is { TokenType: JsonTokenType.String, ValueSpan: [.., (byte)'Z'] } && json.TryGetDateTime(out value);
     }
 
     /// <summary>Without an offset, the reader would take that of the machine.</summary>

@@ -41,28 +41,6 @@ internal sealed class UntypedForm : JsonForm
     {
         { Key: { } key } => new DictionaryForm(FormOf(key)) { Values = FormOf(kind.Element!) },
         { Element: { } item } => new ListForm { Items = FormOf(item) },
-        _ when kind.Type == typeof(DateTime) => EitherTimeForm.Shared,
         _ => kind.Type == typeof(object) ? this : ScalarForms.Find(kind.Type) ?? (JsonForm)AnyForm.WithNil,
     };
-
-    /// <summary>The description of an object doesn't say which format its contract has for times, but the payload shows it.</summary>
-    private sealed class EitherTimeForm : JsonForm
-    {
-        public static EitherTimeForm Shared { get; } = new();
-
-        /// <summary>JSON for an object has no kinds.</summary>
-        public override void Read(ref Utf8JsonReader json, PayloadWriter payload) => throw new NotSupportedException();
-
-        public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
-        {
-            if (payload.NextType == MessagePackType.String)
-            {
-                ClockTimeForm.Instance.WriteValue(ref payload, json, dialect);
-            }
-            else
-            {
-                json.WriteStringValue(payload.ReadTimestamp());
-            }
-        }
-    }
 }

@@ -25,7 +25,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
 
     private MessagePackRpcSerializer(bool isLenient) => (_usesCodecs, _isLenient) = (true, isLenient);
 
-    /// <summary>The serializer that uses the generated code of contracts. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
+    /// <summary>The serializer that uses the generated code of contracts.</summary>
     public static MessagePackRpcSerializer Default { get; } = new(isLenient: false);
 
     /// <inheritdoc/>

@@ -81,7 +81,7 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
             type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => IsDefault(i)))} ? default : " : "";
         return $"{ifDefault}{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
 
-        // A default DateTime arrives as UTC, which must not get the default struct refused for its nulls.
+        // An older peer sends a default DateTime as UTC, which must not get the default struct refused for its nulls.
         string IsDefault(int index) =>
             members[index].Type.Symbol.SpecialType == SpecialType.System_DateTime && members.Any(static m => m.RefusesNull)
                 ? $"({member(index)}).Ticks == 0"

@@ -68,7 +68,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
         Assert.Equal(1e20, Send("Weight", "100000000000000000000").Weight);
         Assert.Equal(16_777_216, Send("Count", "1.6777216e+07").Count);
         Assert.Equal(new DateTime(2026, 1, 31), Send("Time", "\"2026-01-31\"").Time);
-        Assert.Equal(new DateTime(2026, 1, 31, 11, 0, 0), Send("Time", "\"2026-01-31T12:00+0100\"").Time);
+        Assert.Equal(new DateTime(2026, 1, 31, 11, 0, 0), Send("Time", "\"2026-01-31T12:00+0100\"").Time?.ToUniversalTime());
         Assert.Equal(2, Send("ByName", """{"a":1,"A":2}""").ByName!.Count);
     }
 
@@ -112,7 +112,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
             var moment = DateTimeOffset.FromUnixTimeSeconds(random.Next()).ToOffset(TimeSpan.FromMinutes(30 * random.Next(-24, 25)));
             foreach (var json in certain.Select(format => $"\"{moment.ToString(format, Invariant)}\""))
             {
-                Assert.Equal((json, moment, moment.UtcDateTime), (json, Send("Moment", json).Moment, Send("Time", json).Time));
+                Assert.Equal((json, moment, moment.UtcDateTime), (json, Send("Moment", json).Moment, Send("Time", json).Time?.ToUniversalTime()));
             }
 
             foreach (var json in local.Select(format => $"\"{moment.ToString(format, Invariant)}\""))

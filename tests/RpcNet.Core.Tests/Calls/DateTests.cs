@@ -16,16 +16,16 @@ public interface IDates
 
 public sealed class DateTests
 {
-    /// <summary>Dates from a database have no kind. They're treated as UTC.</summary>
+    /// <summary>Dates from a database have no kind.</summary>
     [Fact]
-    public async Task DateTime_OfUnspecifiedKind_ArrivesAsTheSameTimeInUtc()
+    public async Task DateTime_OfUnspecifiedKind_KeepsItsClockTimeAndKind()
     {
         await using var fixture = await RpcFixture.StartAsync(services: static map => map.AddService<IDates>(new Dates()));
         var client = fixture.Channel.CreateClient<IDates>();
         var at = new DateTime(2026, 3, 29, 2, 30, 0);
         Assert.Equal(DateTimeKind.Unspecified, at.Kind);
         var moved = await Eventually.Soon(client.MoveAsync(at, TimeSpan.FromHours(1)));
-        Assert.Equal((at.AddHours(1), DateTimeKind.Utc), (moved, moved.Kind));
+        Assert.Equal((at.AddHours(1), DateTimeKind.Unspecified), (moved, moved.Kind));
         var mirrored = await Eventually.Soon(client.MirrorAsync(new Appointment(at, at)));
         Assert.Equal(new Appointment(at, at), mirrored);
     }
@@ -35,7 +35,8 @@ public sealed class DateTests
     {
         await using var fixture = await RpcFixture.StartAsync(services: static map => map.AddService<IDates>(new Dates()));
         var at = new DateTime(2026, 1, 2, 3, 4, 5, DateTimeKind.Local);
-        Assert.Equal(at.ToUniversalTime(), await Eventually.Soon(fixture.Channel.CreateClient<IDates>().MoveAsync(at, TimeSpan.Zero)));
+        var arrived = await Eventually.Soon(fixture.Channel.CreateClient<IDates>().MoveAsync(at, TimeSpan.Zero));
+        Assert.Equal((at, DateTimeKind.Local), (arrived, arrived.Kind));
     }
 
     private sealed class Dates : IDates

@@ -19,7 +19,6 @@ internal static class State
         string text => $"\"{text}\"",
         JsonElement { ValueKind: JsonValueKind.Undefined } => "undefined",
         JsonElement or JsonDocument or JsonNode => "json " + JsonSerializer.Serialize(value),
-        DateTime { Kind: DateTimeKind.Unspecified } time => Of(DateTime.SpecifyKind(time, DateTimeKind.Utc)),
         DateTime or DateTimeOffset or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
 
         // These have several inner forms for one value.

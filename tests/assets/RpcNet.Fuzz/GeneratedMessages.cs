@@ -46,7 +46,7 @@ internal sealed class Entity
 
 internal static class GeneratedMessages
 {
-    private static readonly MessagePackSerializer Library = new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc);
+    private static readonly MessagePackRpcSerializer Library = new(new MessagePackSerializer());
 
     /// <summary>The generated reader accepts nothing that the library refuses, and reads the same value.</summary>
     public static void CompareWithLibrary(byte[] input)
@@ -64,7 +64,10 @@ internal static class GeneratedMessages
 
         var written = new ArrayBufferWriter<byte>();
         MessagePackRpcSerializer.Default.Serialize(written, value);
-        if (!written.WrittenSpan.SequenceEqual(Library.Serialize(Library.Deserialize<Message>(input))))
+        ReadOnlyMemory<byte> again = input;
+        var expected = new ArrayBufferWriter<byte>();
+        Library.Serialize(expected, Library.Deserialize<Message>(ref again));
+        if (!written.WrittenSpan.SequenceEqual(expected.WrittenSpan))
         {
             throw new InvalidOperationException("The generated reader and the library disagree.");
         }

@@ -34,8 +34,8 @@ public interface ICalendar
 [RpcService("existing.Clock", PreserveDateTime = true)]
 public interface IClockCalendar : ICalendar;
 
-[RpcService("existing.Utc")]
-public interface IUtcCalendar : ICalendar;
+[RpcService("existing.Plain")]
+public interface IPlainCalendar : ICalendar;
 
 public sealed record Times(DateTime? One, DateTime[] Many, Dictionary<DateTime, List<DateTime>> Map);
 
@@ -72,7 +72,7 @@ public sealed class ClosedException : Exception
     public DateTime Until { get; init; }
 }
 
-internal sealed class Calendar : IClockCalendar, IUtcCalendar
+internal sealed class Calendar : IClockCalendar, IPlainCalendar
 {
     public Task<DateTime> Value(DateTime value, CancellationToken cancellationToken) => Task.FromResult(value);
 

@@ -22,7 +22,7 @@ public sealed class JsonDoors : IAsyncLifetime
         ConfigureFront = static builder =>
         {
             builder.Services.AddOpenApi().AddRpcClient<IClockCalendar>(Deployment.Target);
-            builder.Services.AddRpcClient<IUtcCalendar>(Deployment.Target);
+            builder.Services.AddRpcClient<IPlainCalendar>(Deployment.Target);
             builder.Services.AddRpcClient<ILenientPeople>(Deployment.Target);
         },
         MapFront = static app =>
@@ -33,7 +33,7 @@ public sealed class JsonDoors : IAsyncLifetime
     };
 
     public static IRpcNetBuilder Serve(IRpcNetBuilder rpc) => rpc
-        .AddService<IClockCalendar, Calendar>().AddService<IUtcCalendar, Calendar>()
+        .AddService<IClockCalendar, Calendar>().AddService<IPlainCalendar, Calendar>()
         .AddService<IStrictPeople, People>().AddService<ILenientPeople, People>();
 
     /// <summary>Expects the same answer from a local door, a forwarding door and the tool. Their names differ in case.</summary>
@@ -68,7 +68,7 @@ public sealed class JsonDoors : IAsyncLifetime
     private static void Map(WebApplication app)
     {
         app.MapRpcService<IClockCalendar>();
-        app.MapRpcService<IUtcCalendar>();
+        app.MapRpcService<IPlainCalendar>();
         app.MapRpcService<ILenientPeople>();
     }
 }

@@ -16,7 +16,7 @@ internal static class HttpProbe
 
     private const string AllValues = """
         {"values":{"number":"5","wide":9007199254740993,"huge":"123456789012345678901234567890","ratio":"NaN",
-        "money":1.10,"flag":true,"text":"a<ü>","id":"0f8fad5b-d9cb-469f-a165-70867728950e","at":"2026-01-31T12:00:00",
+        "money":1.10,"flag":true,"text":"a<ü>","id":"0f8fad5b-d9cb-469f-a165-70867728950e","at":"2026-01-31T12:00:00Z",
         "local":"2026-01-31T13:00:00-03:30","day":"2026-01-31","time":"13:14:15","span":"1.02:03:04.5",
         "sizes":["small","xl",7],"share":"Read, Delete","bytes":"AAH/","maybe":null,"pair":[1,"a"],
         "byNumber":{"-1":"a"},"byName":{"Upper":1},"any":{"A":[1.10,9007199254740993]}}}

@@ -1,20 +1,17 @@
 using System.Buffers;
 using System.Text.Json.Nodes;
 using AspNetCore.Tests.GrpcAndHttp.Conversion;
+using AspNetCore.Tests.GrpcAndHttp.Values;
 using Nerdbank.MessagePack;
 using RpcNet.Serialization;
 using RpcNet.Testing;
+using static AspNetCore.Tests.GrpcAndHttp.Values.Place;
 
 namespace AspNetCore.Tests.GrpcAndHttp.ExistingTypes;
 
-/// <summary>The tests change the time zone of the process, so nothing runs beside them.</summary>
-[CollectionDefinition(nameof(PreserveDateTimeTests), DisableParallelization = true)]
-[Collection(nameof(PreserveDateTimeTests))]
-public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposable
+[Collection(Place.Collection)]
+public sealed class DateTimeTests : IClassFixture<JsonDoors>, IDisposable
 {
-    private const string China = "Asia/Shanghai";
-    private const string NewYork = "America/New_York";
-
     private static readonly DateTime Midnight = new(2026, 3, 1, 0, 0, 0, DateTimeKind.Local);
 
     /// <summary>New York skips this time when daylight saving time begins.</summary>
@@ -30,17 +27,15 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
     private static readonly Dictionary<string, IRpcSerializer> Serializers = new()
     {
         ["default"] = MessagePackRpcSerializer.Default,
-        ["own options"] = new MessagePackRpcSerializer(new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc)),
+        ["own options"] = new MessagePackRpcSerializer(new MessagePackSerializer()),
         ["MessagePack-CSharp"] = MessagePackCSharpRpcSerializer.Default,
     };
 
-    private readonly string? _originalZone = Environment.GetEnvironmentVariable("TZ");
+    private readonly Place _place = new();
     private readonly JsonDoors _doors;
 
-    public PreserveDateTimeTests(JsonDoors doors)
+    public DateTimeTests(JsonDoors doors)
     {
-        var canChangeZone = !OperatingSystem.IsWindows() && TimeZoneInfo.TryFindSystemTimeZoneById(China, out _);
-        Assert.SkipUnless(canChangeZone, "Needs the variable TZ and the time zone database.");
         _doors = doors;
         MoveTo(China);
     }
@@ -50,31 +45,75 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
     public static MatrixTheoryData<string, string> MethodsAndSuffixes =>
         new(["Value", "Optional", "Untyped", "Members", "Library", "Attributed", "Json"], ["", "Z", "+08:00", "-05:00"]);
 
-    public void Dispose() => MoveTo(_originalZone);
+    public void Dispose() => _place.Dispose();
 
     [Theory]
     [InlineData("default")]
     [InlineData("own options")]
-    public async Task Call_KeepsClockAndKindEverywhere_OnlyInItsContract(string serializer)
+    public async Task Call_InOneZone_KeepsClockAndKindEverywhere(string serializer)
     {
         await using var host = await RpcTestHost.StartAsync(
             builder => JsonDoors.Serve(builder.Services.AddRpcNet()).AddSerializer(Serializers[serializer]));
         var clock = host.CreateClient<IClockCalendar>();
+        var plain = host.CreateClient<IPlainCalendar>();
 
         foreach (var time in Samples)
         {
             Assert.All(await SendEverywhereAsync(clock, time), arrived => AssertSame(time, arrived));
+            Assert.All(await SendEverywhereAsync(plain, time), arrived => AssertSame(time, arrived));
         }
 
-        var utc = new DateTime(2026, 2, 28, 16, 0, 0, DateTimeKind.Utc);
-        Assert.All(await SendEverywhereAsync(host.CreateClient<IUtcCalendar>(), Midnight), arrived => AssertSame(utc, arrived));
         Assert.True((await clock.Offset(Midnight)).EqualsExact(Midnight));
     }
 
     [Theory]
     [MemberData(nameof(SerializerPairs))]
-    public void Value_ReadInAnotherZone_KeepsClockAndKind(string writer, string reader) => Assert.All(Samples, time =>
+    public void PreservedValue_ReadInAnotherZone_KeepsClockAndKind(string writer, string reader) => Assert.All(Samples, time =>
         AssertSame(time, SendToNewYork(time, ClockCalendarContract.ValueMethod.Request, writer, reader)));
+
+    [Theory]
+    [MemberData(nameof(SerializerPairs))]
+    public void Value_ReadInAnotherZone_KeepsItsKind_AndALocalOneItsInstant(string writer, string reader)
+    {
+        var marshaller = PlainCalendarContract.ValueMethod.Request;
+
+        Assert.All(
+            Samples.Where(static time => time.Kind != DateTimeKind.Local),
+            time => AssertSame(time, SendToNewYork(time, marshaller, writer, reader)));
+        AssertSame(Midnight.AddHours(-13), SendToNewYork(Midnight, marshaller, writer, reader));
+        var first = DateTime.SpecifyKind(DateTime.MinValue, DateTimeKind.Local);
+        Assert.Throws<RpcSerializationException>(() => SendToNewYork(first, marshaller, writer, reader));
+    }
+
+    /// <summary>Older peers read only a timestamp or, with PreserveDateTime, only a string, as a clock time.</summary>
+    [Theory]
+    [InlineData(false, DateTimeKind.Utc, "D6FF69A38180", "")]
+    [InlineData(false, DateTimeKind.Unspecified, "B3", "2026-03-01T00:00:00")]
+    [InlineData(false, DateTimeKind.Local, "C71915", "2026-03-01T00:00:00+08:00")]
+    [InlineData(true, DateTimeKind.Utc, "B4", "2026-03-01T00:00:00Z")]
+    [InlineData(true, DateTimeKind.Unspecified, "B3", "2026-03-01T00:00:00")]
+    [InlineData(true, DateTimeKind.Local, "B9", "2026-03-01T00:00:00+08:00")]
+    public void Value_HasTheFormOfTheProtocol(bool isPreserved, DateTimeKind kind, string head, string text)
+    {
+        var marshaller = isPreserved ? ClockCalendarContract.ValueMethod.Request : PlainCalendarContract.ValueMethod.Request;
+        byte[] expected = [.. Convert.FromHexString(head), .. System.Text.Encoding.ASCII.GetBytes(text)];
+
+        Assert.All(Serializers.Keys, name => Assert.Equal(expected, Write(DateTime.SpecifyKind(Midnight, kind), marshaller, name).ToArray()));
+    }
+
+    [Fact]
+    public void ConverterOfTheLibrary_WritesItsOwnForm_AndReadsAllOthers()
+    {
+        var marshaller = PlainCalendarContract.ValueMethod.Request;
+        var serializer = new MessagePackRpcSerializer(new MessagePackSerializer().WithHiFiDateTime());
+        var own = new ArrayBufferWriter<byte>();
+
+        marshaller.Write(serializer, own, Midnight);
+
+        Assert.Equal(MessagePackType.Array, MessagePackCode.ToMessagePackType(own.WrittenSpan[0]));
+        AssertSame(Midnight, marshaller.Read(serializer, own.WrittenMemory));
+        Assert.All(Samples, time => AssertSame(time, marshaller.Read(serializer, Write(time, marshaller, "default"))));
+    }
 
     [Fact]
     public void RpcJson_ReadInAnotherZone_KeepsClockAndKind_OnlyInItsContract()
@@ -85,7 +124,7 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
             Assert.All(Flatten(json.One, json.Many, json.Map), arrived => AssertSame(time, arrived));
         }
 
-        var converted = SendToNewYork(new(Midnight, [], []), UtcCalendarContract.JsonMethod.Request);
+        var converted = SendToNewYork(new(Midnight, [], []), PlainCalendarContract.JsonMethod.Request);
         AssertSame(Midnight.AddHours(-13), converted.One!.Value);
     }
 
@@ -96,26 +135,31 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
     {
         MoveTo(NewYork);
         var utc = new DateTime(2026, 11, 1, utcHour, 30, 0, DateTimeKind.Utc);
-        var marshaller = ClockCalendarContract.ValueMethod.Request;
 
-        var arrived = marshaller.Read(MessagePackRpcSerializer.Default, Write(utc.ToLocalTime(), marshaller, "default"));
-
-        Assert.Equal(utc, arrived.ToUniversalTime());
+        Assert.All([ClockCalendarContract.ValueMethod.Request, PlainCalendarContract.ValueMethod.Request], marshaller =>
+        {
+            var arrived = marshaller.Read(MessagePackRpcSerializer.Default, Write(utc.ToLocalTime(), marshaller, "default"));
+            Assert.Equal(utc, arrived.ToUniversalTime());
+        });
     }
 
     [Theory]
     [MemberData(nameof(SerializerPairs))]
-    public void Value_WithTheOptionOnOneSide_IsRefused(string writer, string reader)
+    public void Value_WithTheOptionOnOneSide_IsRefusedOnlyIfItHasTwoMeanings(string writer, string reader)
     {
-        var (clock, utc) = (ClockCalendarContract.ValueMethod.Request, UtcCalendarContract.ValueMethod.Request);
+        var (clock, plain) = (ClockCalendarContract.ValueMethod.Request, PlainCalendarContract.ValueMethod.Request);
+        foreach (var time in Samples)
+        {
+            AssertSame(time, clock.Read(Serializers[reader], Write(time, plain, writer)));
+            AssertSame(time, plain.Read(Serializers[reader], Write(time, clock, writer)));
+        }
 
-        var with = Assert.Throws<RpcSerializationException>(() => clock.Read(Serializers[reader], Write(Midnight, utc, writer)));
-        var without = Assert.Throws<RpcSerializationException>(() => utc.Read(Serializers[reader], Write(Midnight, clock, writer)));
+        var (instant, clockTime) = (Write(Midnight, plain, writer), Write(Midnight, clock, writer));
+        MoveTo(NewYork);
 
-        Assert.Contains("PreserveDateTime = true", with.Message);
-
-        // Without the option, Nerdbank.MessagePack reads the value and has its own words.
-        Assert.Contains(reader == "own options" ? "reading DateTime" : "PreserveDateTime = true", without.Message);
+        AssertSame(Midnight.AddHours(-13), clock.Read(Serializers[reader], instant));
+        var refusal = Assert.Throws<RpcSerializationException>(() => plain.Read(Serializers[reader], clockTime));
+        Assert.Contains("PreserveDateTime = true", refusal.Message);
     }
 
     [Theory]
@@ -125,6 +169,7 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
         var answered = suffix is "" or "Z" ? suffix : "+08:00";
 
         await _doors.AssertAnswerAsync("existing.Clock", method, ValueWith(suffix), ValueWith(answered));
+        await _doors.AssertAnswerAsync("existing.Plain", method, ValueWith(answered), ValueWith(answered));
 
         string ValueWith(string end)
         {
@@ -143,8 +188,10 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
     [InlineData("existing.Clock", "2026-03-01T00:00:00.500Z", "2026-03-01T00:00:00.5Z")]
     [InlineData("existing.Clock", "2026-03-01T00:00Z", "2026-03-01T00:00:00Z")]
     [InlineData("existing.Clock", "2026-03-01T00:00-05:00", "2026-03-01T00:00:00+08:00")]
-    [InlineData("existing.Utc", "2026-03-01T00:00:00+08:00", "2026-02-28T16:00:00Z")]
-    [InlineData("existing.Utc", "2026-03-01T00:00:00", "2026-03-01T00:00:00Z")]
+    [InlineData("existing.Plain", "2026-03-01T00:00:00+08:00", "2026-03-01T00:00:00+08:00")]
+    [InlineData("existing.Plain", "2026-03-01T00:00-05:00", "2026-03-01T13:00:00+08:00")]
+    [InlineData("existing.Plain", "2026-03-01T00:00:00.123456700Z", "2026-03-01T00:00:00.1234567Z")]
+    [InlineData("existing.Plain", "2026-03-01T00:00:00", "2026-03-01T00:00:00")]
     public async Task Json_InAnySpelling_FollowsTheContract(string service, string sent, string answered)
     {
         await _doors.AssertAnswerAsync(service, "Value", $"\"{sent}\"", $"\"{answered}\"");
@@ -171,16 +218,10 @@ public sealed class PreserveDateTimeTests : IClassFixture<JsonDoors>, IDisposabl
     {
         var document = JsonNode.Parse(await _doors.Deployment.Front.Http.GetStringAsync("/openapi/v1.json"))!;
 
-        Assert.Equal(CountTimes("existing.Utc"), CountTimes("existing.Clock"));
+        Assert.Equal(CountTimes("existing.Plain"), CountTimes("existing.Clock"));
         Assert.NotEqual(0, CountTimes("existing.Clock"));
 
         int CountTimes(string service) => document["paths"]![$"/{service}/{method}"]!.ToJsonString().AsSpan().Count("date-time");
-    }
-
-    private static void MoveTo(string? zone)
-    {
-        Environment.SetEnvironmentVariable("TZ", zone);
-        TimeZoneInfo.ClearCachedData();
     }
 
     private static void AssertSame(DateTime expected, DateTime actual) => Assert.Equal((expected, expected.Kind), (actual, actual.Kind));
