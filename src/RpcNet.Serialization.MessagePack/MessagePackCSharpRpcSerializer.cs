@@ -2,6 +2,7 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using MessagePack;
+using MessagePack.ImmutableCollection;
 using MessagePack.Resolvers;
 
 namespace RpcNet.Serialization;
@@ -38,7 +39,8 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
                 WireResolver.Instance,
                 BuiltinResolver.Instance,
                 AttributeFormatterResolver.Instance,
-                new UnionCaseResolver(new KeyCheckResolver(CompositeResolver.Create([SourceGeneratedFormatterResolver.Instance, .. last]))),
+                new UnionCaseResolver(new LostItemResolver(new KeyCheckResolver(new MissingMemberResolver(
+                    CompositeResolver.Create([SourceGeneratedFormatterResolver.Instance, .. last]))))),
             ])));
 
     /// <summary>
@@ -55,7 +57,12 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
     [RequiresDynamicCode("Emits formatters at run time. Use Default with MessagePack's source generator instead.")]
     [RequiresUnreferencedCode("Finds members by reflection. Use Default with MessagePack's source generator instead.")]
     public static MessagePackCSharpRpcSerializer WithRuntimeFormatters(params IReadOnlyList<IFormatterResolver> resolvers) =>
-        new(resolvers, [DynamicEnumResolver.Instance, DynamicGenericResolver.Instance, DynamicUnionResolver.Instance, DynamicObjectResolver.Instance]);
+        new(
+            resolvers,
+            [
+                ImmutableCollectionResolver.Instance, DynamicEnumResolver.Instance, DynamicGenericResolver.Instance,
+                DynamicUnionResolver.Instance, DynamicObjectResolver.Instance,
+            ]);
 
     /// <summary>
     /// Lets the default serializer support [MessagePackObject], [Union] and [MessagePackFormatter]. Called by generated module initializers in

@@ -53,6 +53,7 @@ public abstract class CollectionCodec<T, TItem> : MessageCodec<T>
         }
 
         items.Release();
+        LostItems.Check<T, TItem>(target, items.Count);
         return true;
     }
 

@@ -40,6 +40,7 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
         KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, comparer, buckets: null);
         var value = create(comparer is KeyComparer<TKey> ? items : items with { Prepare = prepare }, comparer);
         items.Release();
+        LostItems.Check<T, TItem>(value, items.Count);
         return value;
     }
 

@@ -14,6 +14,9 @@ internal sealed class ListForm : JsonForm
     /// <summary>The elements of a tuple; null for a list.</summary>
     public JsonForm[]? Places { get; init; }
 
+    /// <inheritdoc cref="SetItems.FindRepeatTest"/>
+    public Func<ReadOnlyMemory<byte>, bool>? IgnoresRepeatOf { get; init; }
+
     public override string Expected => "an array";
 
     public override JsonForm? Element => Places is null ? Items : null;
@@ -24,6 +27,8 @@ internal sealed class ListForm : JsonForm
         var position = json.TokenStartIndex;
         var start = payload.Buffer.Count;
         var count = 0;
+        var dropped = 0;
+        var seen = IgnoresRepeatOf is null ? null : new Dictionary<string, bool?>(StringComparer.Ordinal);
         for (; json.Read() && json.TokenType != JsonTokenType.EndArray; count++)
         {
             if (count >= Places?.Length)
@@ -33,7 +38,14 @@ internal sealed class ListForm : JsonForm
             }
 
             payload.Enter(count);
+            var item = payload.Buffer.Count;
             (Places?[count] ?? Items).Read(ref json, payload);
+            if (seen is not null && IsIgnoredRepeat(payload.Buffer.WrittenMemory[item..], seen, payload))
+            {
+                payload.Buffer.Truncate(item);
+                dropped++;
+            }
+
             payload.Leave();
         }
 
@@ -42,7 +54,7 @@ internal sealed class ListForm : JsonForm
             throw payload.Error(position, payload.Dialect.WrongLength(Places.Length, count));
         }
 
-        payload.InsertHeader(start, MessagePackType.Array, count);
+        payload.InsertHeader(start, MessagePackType.Array, count - dropped);
     }
 
     public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
@@ -57,6 +69,19 @@ internal sealed class ListForm : JsonForm
 
         json.WriteEndArray();
         payload.Leave();
+    }
+
+    /// <param name="seen">The items so far, each with the answer if it has been repeated.</param>
+    private bool IsIgnoredRepeat(ReadOnlyMemory<byte> item, Dictionary<string, bool?> seen, PayloadWriter payload)
+    {
+        var key = Encoding.Latin1.GetString(item.Span);
+        if (seen.TryAdd(key, null))
+        {
+            return false;
+        }
+
+        using var limit = new AllocationLimit(payload.MaxObjectBytes);
+        return seen[key] ??= IgnoresRepeatOf!(item);
     }
 }
 

@@ -88,7 +88,7 @@ internal sealed class CodecWriter
     private void WriteRegistration(IEnumerable<UntypedCall> calls)
     {
         var holders = _types.SelectMany(static t => t.Parts.Select(p => (Part: p, Holder: t))).ToLookup(static p => p.Part, static p => p.Holder);
-        var exceeding = new HashSet<MessageType>(MessageType.Reach(_types.Where(static t => t.ExceedsShape), t => holders[t]));
+        var exceeding = new HashSet<MessageType>(MessageType.Reach(_types.Where(static t => t.ExceedsShape || MayMergeItems(t)), t => holders[t]));
         WriteKeptFields();
         _code.Line(Names.ModuleInitializer);
         _code.Open("internal static void Register()");
@@ -111,16 +111,21 @@ internal sealed class CodecWriter
     }
 
     /// <summary>A client with filters looks for iterators in the fields of messages, which Native AOT would hide.</summary>
+    /// <remarks>The defaults of a type of MessagePack-CSharp are found by reflection, too.</remarks>
     private void WriteKeptFields()
     {
-        var classes = MessageType.Reach(_types, static t => t.Parts)
-            .Where(static t => t.Kind is MessageKind.Object or MessageKind.Attributed or MessageKind.Json or MessageKind.Opaque)
-            .Select(static t => t.Symbol)
-            .Where(t => t.TypeKind == TypeKind.Class && !FrameworkTypes.Contains(t) && _model.Types.CanName(t));
-        foreach (var line in KeptTypes.KeepFields([.. classes.Select(static t => t.ToDisplayString(Symbols.Runtime)).Distinct()]))
+        var reached = MessageType.Reach(_types, static t => t.Parts)
+            .Where(t => t.Kind is MessageKind.Object or MessageKind.Attributed or MessageKind.Json or MessageKind.Opaque
+                && !FrameworkTypes.Contains(t.Symbol) && _model.Types.CanName(t.Symbol))
+            .ToList();
+        var classes = reached.Where(static t => t.Symbol.TypeKind == TypeKind.Class).Select(NameOf).Distinct();
+        var attributed = reached.Where(static t => t.Kind == MessageKind.Attributed).Select(NameOf).Distinct();
+        foreach (var line in KeptTypes.KeepMembers([.. classes], [.. attributed]))
         {
             _code.Line(line);
         }
+
+        static string NameOf(MessageType type) => type.Symbol.ToDisplayString(Symbols.Runtime);
     }
 
     private string RegisterUse(UntypedCall call)
@@ -198,6 +203,11 @@ internal sealed class CodecWriter
             || type.Symbol.AllInterfaces.Any(static i => Symbols.Is(i, MessageAttributes.Nerdbank, "IMessagePackSerializationCallbacks"));
         return needsLibrary ? $"{Codecs}ByLibrary({codec})" : codec;
     }
+
+    /// <summary>PolyType's shape of such a collection would silently drop an item that equals another.</summary>
+    private static bool MayMergeItems(MessageType type) => type.Collection is { } form
+        && (form.Comparison != KeyComparison.None || !FrameworkTypes.Contains(type.Symbol))
+        && type.Symbol is not (IArrayTypeSymbol or { Name: "Dictionary" or "IDictionary" });
 
     private static bool IsVector(MessageType type) =>
         type.Symbol is IArrayTypeSymbol or { Name: "Memory" or "ReadOnlyMemory" } && FrameworkTypes.Contains(type.Symbol)

@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using PolyType;
+using PolyType.Abstractions;
+using RpcNet.Messages;
+using RpcNet.Serialization;
+
+namespace RpcNet.JsonForms;
+
+/// <summary>
+/// Tells whether a set keeps only one of two items with the same JSON. System.Text.Json accepts such a repeat, so the HTTP
+/// door drops it before the receiver would refuse it as a lost item.
+/// </summary>
+internal sealed class SetItems : ITypeShapeFunc
+{
+    /// <summary>Returns a function of an item's MessagePack; null if the collection isn't a set.</summary>
+    public static Func<ReadOnlyMemory<byte>, bool>? FindRepeatTest(IEnumerableTypeShape shape) =>
+        (Func<ReadOnlyMemory<byte>, bool>?)shape.ElementType.Invoke(new SetItems(), shape.Type);
+
+    public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null)
+    {
+        var type = (Type)state!;
+        var isSet = type.IsAssignableTo(typeof(ISet<T>)) || type.IsAssignableTo(typeof(IReadOnlySet<T>))
+            || type.IsAssignableTo(typeof(IImmutableSet<T>));
+        var isSorted = type.IsAssignableTo(typeof(SortedSet<T>)) || type == typeof(ImmutableSortedSet<T>);
+
+        // A form is built in the scope of its contract, and used outside it.
+        var scope = MessageScope.Current;
+        return isSet ? new Func<ReadOnlyMemory<byte>, bool>(item => isSorted || EqualsItsCopy<T>(item, scope)) : null;
+    }
+
+    /// <summary>Instances of a class without Equals are different items.</summary>
+    private static bool EqualsItsCopy<T>(ReadOnlyMemory<byte> item, MessageScope? scope)
+    {
+        using var entered = MessageScope.Enter(scope);
+        var copy = item;
+        try
+        {
+            var serializer = MessagePackRpcSerializer.Default;
+            return EqualityComparer<T>.Default.Equals(serializer.Deserialize<T>(ref item), serializer.Deserialize<T>(ref copy));
+        }
+        catch (RpcSerializationException)
+        {
+            // The receiver says what's wrong with the item.
+            return false;
+        }
+    }
+}
