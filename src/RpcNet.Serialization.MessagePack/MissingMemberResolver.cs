@@ -54,7 +54,7 @@ internal sealed class MissingMemberResolver(IFormatterResolver inner) : IFormatt
             for (var position = 0; position < count; position++)
             {
                 var index = _isMap ? ReadName(ref reader) : FindKey(position);
-                if (index >= 0 && draft is null)
+                if (RuntimeFeature.IsDynamicCodeSupported && index >= 0 && draft is null)
                 {
                     sent[index] = MessagePackSerializer.Deserialize(_members[index].Type, ref reader, options);
                     continue;

@@ -6,7 +6,8 @@ namespace RpcNet.Messages;
 
 /// <summary><see cref="DateTimeFormat"/> for the types that Nerdbank.MessagePack writes.</summary>
 /// <param name="chosen">A converter of the library that the application has chosen, which then writes; null for none.</param>
-internal sealed class DateTimeConverter(MessagePackConverter<DateTime>? chosen) : MessagePackConverter<DateTime>, IMessagePackConverterFactory
+internal sealed class DateTimeConverter(MessagePackConverter<DateTime>? chosen)
+    : MessagePackConverter<DateTime>, IMessagePackConverterFactory
 {
     /// <summary>As the last factory, it comes after all converters of the application.</summary>
     public static DateTimeConverter Instance { get; } = new(chosen: null);

@@ -65,7 +65,8 @@ internal sealed class LibraryGaps : JsonConverterFactory
         }
     }
 
-    private static JsonException Refusal(string type) => new($"System.Text.Json would change this {type}. Give the member a [JsonConverter].");
+    private static JsonException Refusal(string type) =>
+        new($"System.Text.Json would change this {type}. Give the member a [JsonConverter].");
 
     private sealed class TextConverter<T>(Func<string, T> parse, Func<T, string> format) : JsonConverter<T>
     {

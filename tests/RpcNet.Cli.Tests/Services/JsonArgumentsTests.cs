@@ -23,7 +23,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
     [InlineData("Time", "\"1,5\"", "a date and time such as")]
     [InlineData("Time", "\"March 4\"", "a date and time such as")]
     [InlineData("Time", "\"04-03-26\"", "a date and time such as")]
-    [InlineData("Time", "\"0001-01-01T00:00:00+01:00\"", "a date and time such as")]
+    [InlineData("Time", "\"0001-01-01T00:00+01:00\"", "a date and time such as")]
     [InlineData("Clock", "\"2026-01-31T12:00:00\"", "a time such as")]
     [InlineData("Clock", "\"12:00:00+02:00\"", "a time such as")]
     [InlineData("Weight", "\"1,5\"", "expected a number, got \"1,5\". Write it like 1234.5")]

@@ -97,8 +97,9 @@ public sealed class DateTimeTests : IClassFixture<JsonDoors>, IDisposable
     {
         var marshaller = isPreserved ? ClockCalendarContract.ValueMethod.Request : PlainCalendarContract.ValueMethod.Request;
         byte[] expected = [.. Convert.FromHexString(head), .. System.Text.Encoding.ASCII.GetBytes(text)];
+        var time = DateTime.SpecifyKind(Midnight, kind);
 
-        Assert.All(Serializers.Keys, name => Assert.Equal(expected, Write(DateTime.SpecifyKind(Midnight, kind), marshaller, name).ToArray()));
+        Assert.All(Serializers.Keys, name => Assert.Equal(expected, Write(time, marshaller, name).ToArray()));
     }
 
     [Fact]

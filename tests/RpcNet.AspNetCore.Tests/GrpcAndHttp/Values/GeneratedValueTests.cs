@@ -66,7 +66,8 @@ public sealed class GeneratedValueTests(ValueDoors doors) : IClassFixture<ValueD
     {
         const string Chore = """{"name":"a","number":1}""";
 
-        await doors.CallAsync(door, "Plain", $$"""{"names":["a","b","\u0061"],"frozen":[1,"1"],"chores":[{{Chore}},{{Chore}}],"queue":[1,1]}""");
+        await doors.CallAsync(
+            door, "Plain", $$"""{"names":["a","b","\u0061"],"frozen":[1,"1"],"chores":[{{Chore}},{{Chore}}],"queue":[1,1]}""");
 
         var kept = Assert.IsType<PlainValues>(doors.Service.Kept);
         Assert.Equal((2, 1, 1, 2), (kept.Names!.Count, kept.Frozen!.Count, kept.Chores!.Count, kept.Queue!.Count));

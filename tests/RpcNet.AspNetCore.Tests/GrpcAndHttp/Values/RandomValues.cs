@@ -53,7 +53,8 @@ internal sealed class RandomValues(Random random, bool hasLocalLimits)
         _ when type == typeof(DateOnly) => DateOnly.FromDateTime(Time()),
         _ when type == typeof(TimeOnly) => TimeOnly.FromDateTime(Time()),
         _ when type == typeof(TimeSpan) => new TimeSpan(Wide()),
-        _ when type == typeof(Uri) => new Uri(Pick("HTTP://Example.com:80/a/../b%2Fc d?ü#x", "../a b", "/a", ""), UriKind.RelativeOrAbsolute),
+        _ when type == typeof(Uri) =>
+            new Uri(Pick("HTTP://Example.com:80/a/../b%2Fc d?ü#x", "../a b", "/a", ""), UriKind.RelativeOrAbsolute),
         _ when type == typeof(Version) => new Version(Pick("1.0", "1.0.0", "2147483647.0.0.1")),
         _ when type == typeof(byte[]) => Bytes(random.Next(4)),
         _ when type.IsEnum => Enum.ToObject(type, Pick(0, 1, 3, 5, 99, -1)),
@@ -63,7 +64,8 @@ internal sealed class RandomValues(Random random, bool hasLocalLimits)
         _ when type == typeof(int[,]) => Pick(new[,] { { 1, 2, 3 }, { 4, 5, 6 } }, new int[0, 0], new int[2, 0]),
         _ when type == typeof(SortedSet<Chore>) => new SortedSet<Chore>(Several(() => new Chore(Text(), random.Next(4))), Chore.ByName),
         _ when type.IsArray => Call(nameof(Items), type.GetElementType()!),
-        { GenericTypeArguments: [var first, var second], IsValueType: true } => Activator.CreateInstance(type, Create(first), Create(second))!,
+        { GenericTypeArguments: [var first, var second], IsValueType: true } =>
+            Activator.CreateInstance(type, Create(first), Create(second))!,
         { GenericTypeArguments.Length: 2 } => Map(type),
         { GenericTypeArguments: [var item] } => Call(nameof(Collection), item, type),
         _ => Message(type, Pick(type.GetProperties())),
@@ -75,7 +77,8 @@ internal sealed class RandomValues(Random random, bool hasLocalLimits)
 
     private byte[] Bytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next())];
 
-    private string Text() => string.Concat(Several(() => Pick("a", "A", "İ", " ", "\0", "\"\\", "\r\n", "茶", "😀", "e\u0301", "\uFEFF", "1,5")));
+    private string Text() =>
+        string.Concat(Several(() => Pick("a", "A", "İ", " ", "\0", "\"\\", "\r\n", "茶", "😀", "e\u0301", "\uFEFF", "1,5")));
 
     private long Wide() => Pick(0, -1, long.MinValue, long.MaxValue, (1L << 53) + 1, random.NextInt64() >> random.Next(64));
 
