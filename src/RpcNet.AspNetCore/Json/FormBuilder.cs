@@ -207,7 +207,7 @@ internal sealed class FormBuilder(ILogger logger)
     private ListForm BuildList(IEnumerableTypeShape shape, NullabilityInfo? annotations)
     {
         var owner = OwnerOf(shape);
-        var list = Remember(shape, new ListForm { Type = owner }, owner is not null);
+        var list = Remember(shape, new ListForm { Type = owner, IgnoresRepeatOf = SetItems.FindRepeatTest(shape) }, owner is not null);
         var element = BuildElement(shape.ElementType, owner is null ? annotations : null);
         for (var rank = 1; rank < shape.Rank; rank++)
         {

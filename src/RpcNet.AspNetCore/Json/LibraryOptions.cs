@@ -27,8 +27,11 @@ internal static class LibraryOptions
         AllowDuplicateProperties = false,
         RespectNullableAnnotations = true,
         NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
-        Converters = { new JsonStringEnumConverter(), new WideConverter<long>(), new WideConverter<ulong>(), new GuardedConverters() },
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { FollowMembers } },
+        Converters =
+        {
+            new JsonStringEnumConverter(), new WideConverter<long>(), new WideConverter<ulong>(), new LibraryGaps(), new GuardedConverters(),
+        },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { FollowMembers, LibraryGaps.Repair } },
     };
 
     private static JsonSchemaExporterOptions Schemas { get; } =
