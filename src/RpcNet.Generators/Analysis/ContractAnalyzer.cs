@@ -61,7 +61,9 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
     public override void Initialize(AnalysisContext context)
     {
         context.EnableConcurrentExecution();
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+
+        // A tool may write a contract, and its messages lose values like any others.
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.Analyze | GeneratedCodeAnalysisFlags.ReportDiagnostics);
         context.RegisterCompilationStartAction(static start =>
         {
             if (start.Compilation.GetTypeByMetadataName(Symbols.RpcService) is not null)
@@ -93,8 +95,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
                 return;
             }
 
-            var model = ContractParser.Parse(
-                type, service, context.Compilation, context.ReportDiagnostic, payloads: null, context.CancellationToken);
+            var report = Findings.UnlessAccepted(context.Compilation, context.ReportDiagnostic);
+            var model = ContractParser.Parse(type, service, context.Compilation, report, payloads: null, context.CancellationToken);
             if (service.ConstructorArguments.FirstOrDefault().Value is string name)
             {
                 _services.Add((name, type));
@@ -107,7 +109,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         }
 
         public void OnFile(SemanticModelAnalysisContext context) =>
-            _messages.Value.FindAll(d => d.Location.SourceTree == context.FilterTree).ForEach(context.ReportDiagnostic);
+            _messages.Value.FindAll(d => d.Location.SourceTree == context.FilterTree)
+                .ForEach(Findings.UnlessAccepted(context.SemanticModel.Compilation, context.ReportDiagnostic));
 
         public void OnEnd(CompilationAnalysisContext context)
         {
@@ -143,7 +146,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         {
             if (type is { TypeKind: TypeKind.Class, IsAbstract: false })
             {
-                _foreignBases.Check(type, context.ReportDiagnostic);
+                _foreignBases.Check(type, Findings.UnlessAccepted(context.Compilation, context.ReportDiagnostic));
             }
         }
 

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
+using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -13,12 +14,12 @@ internal static class ContractMessages
         MessageModel.Create(
             compilation, c => Payloads(c, cancellationToken).Select(static p => p.Type), static _ => false, cancellationToken);
 
-    /// <summary>Stops early in a large library whose type fails the build. The type's JSON will replace all that's within it.</summary>
+    /// <summary>Stops early in a large library whose type can't be sent. The type's JSON will replace all that's within it.</summary>
     public static MessageModel UnlessRefused(Compilation compilation, CancellationToken cancellationToken) => MessageModel.Create(
         compilation,
         c => Payloads(c, cancellationToken).Select(static p => p.Type),
         part => CompilationWithAnalyzers.GetEffectiveDiagnostics(Check(compilation, part, cancellationToken), compilation).Any(static d =>
-            d is { DefaultSeverity: DiagnosticSeverity.Error, Severity: DiagnosticSeverity.Error, IsSuppressed: false }
+            d is { Severity: DiagnosticSeverity.Error, IsSuppressed: false } && d.Id == Rules.UnserializableType.Id
             && d.Properties.ContainsKey("JsonType")),
         cancellationToken);
 

@@ -14,7 +14,7 @@ internal sealed partial class ContractParser
         var byWireName = new Dictionary<string, IMethodSymbol>(StringComparer.Ordinal);
         var memberNames = new HashSet<string>(StringComparer.Ordinal);
         var signatures = new HashSet<string>(StringComparer.Ordinal);
-        var errors = new ErrorParser(_contract, _compilation, _report is null ? null : Report, ParsePayload, IsWireName);
+        var errors = new ErrorParser(_contract, _compilation, _report, ParsePayload, IsWireName);
         foreach (var member in Members())
         {
             _cancellationToken.ThrowIfCancellationRequested();

@@ -165,9 +165,10 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor UnknownDerivedType = Create(
         "RPCNET030",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Derived type is serialized as its base type",
-        "'{0}' derives from '{1}', which '{2}' uses, and its own members don't travel there. To keep them, add a [{3}] for '{0}' to '{1}'.");
+        "'{0}' derives from '{1}', which '{2}' uses, and doesn't arrive there as itself. To send it, add [{3}] to '{1}'. "
+        + Findings.Accept("RPCNET030"));
 
     public static readonly DiagnosticDescriptor MissingMessagePack = Create(
         "RPCNET031",
@@ -184,21 +185,21 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor LostMember = Create(
         "RPCNET033",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Member doesn't arrive as it was sent",
         "'{0}' doesn't arrive as it was sent: {1}");
 
     public static readonly DiagnosticDescriptor HiddenMember = Create(
         "RPCNET034",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Member is hidden from another serializer",
         "'{0}' has {1}. Add [IgnoreDataMember] to leave it out of calls, or [PropertyShape] to send it.");
 
     public static readonly DiagnosticDescriptor NeedsConverter = Create(
         "RPCNET035",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Type needs a converter",
-        "'{0}' doesn't arrive as it was sent: {1}. " + AddConverter);
+        "'{0}' doesn't arrive as it was sent: {1}. " + AddConverter + " " + Findings.Accept("RPCNET035"));
 
     public const string AddConverter = "Add a converter: write a class M that implements PolyType's IMarshaler<{0}, string> (or another "
         + "type that travels), and add [assembly: TypeShapeExtension(typeof({0}), Marshaler = typeof(M))].";
@@ -207,7 +208,7 @@ internal static class Rules
         "RPCNET039",
         DiagnosticSeverity.Warning,
         "Value may not arrive as it was sent",
-        "'{0}' may not arrive as it was sent: {1}. Store the value as it is, or suppress this warning if a test shows that it arrives.");
+        "'{0}' may not arrive as it was sent: {1}. If a test shows that nothing is lost, suppress this warning.");
 
     public static readonly DiagnosticDescriptor LeaseNotDisposed = Create(
         "RPCNET040",
@@ -236,21 +237,21 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor LostErrorData = Create(
         "RPCNET042",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Data of a declared error isn't sent",
         "'{0}.{1}' isn't sent to the caller: {2}. Keep the value in a public auto-property. If it's computed or should stay on the server, add Ignore = [\"{1}\"] to [RpcError].");
 
     public static readonly DiagnosticDescriptor UndeclaredErrorSubclass = Create(
         "RPCNET043",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Subclass of a declared error loses its data",
-        "'{1}' reaches the caller as '{0}', without '{2}'. To keep its type and data, add [RpcError<{1}>].");
+        "'{1}' reaches the caller as '{0}', without '{2}'. To keep its type and data, add [RpcError<{1}>]. " + Findings.Accept("RPCNET043"));
 
     public static readonly DiagnosticDescriptor MisplacedAttribute = Create(
         "RPCNET044",
-        DiagnosticSeverity.Warning,
+        DiagnosticSeverity.Error,
         "Attribute belongs on the contract",
-        "RpcNet doesn't read '{0}' on a service's class. Move it to '{1}'.");
+        "RpcNet doesn't read '{0}' on a service's class. Add it to '{1}'. " + Findings.Accept("RPCNET044"));
 
     public static readonly DiagnosticDescriptor StreamSubclass = Create(
         "RPCNET050",

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
+using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Errors;
@@ -11,7 +12,7 @@ namespace RpcNet.Generators.Errors;
 internal sealed class ErrorParser(
     INamedTypeSymbol contract,
     Compilation compilation,
-    Action<DiagnosticDescriptor, Location, object[]>? report,
+    Action<Diagnostic>? report,
     Action<IMethodSymbol, ITypeSymbol, Location> parsePayload,
     Func<string, bool> isWireName)
 {
@@ -84,9 +85,17 @@ internal sealed class ErrorParser(
             return null;
         }
 
-        foreach (var (member, reason) in state.Losses)
+        foreach (var (member, reason, isSure) in report is null ? [] : state.Losses)
         {
-            Report(Rules.LostErrorData, declaration, member, reason);
+            if (isSure())
+            {
+                Report(Rules.LostErrorData, declaration, member, reason);
+            }
+            else
+            {
+                var advice = $"If it's computed or should stay on the server, add Ignore = [\"{member}\"] to [RpcError]";
+                Suspect(Rules.LostErrorData, declaration, $"{type.ToDisplayString(Symbols.Readable)}.{member}", $"{reason}. {advice}");
+            }
         }
 
         foreach (var member in state.Members)
@@ -117,14 +126,39 @@ internal sealed class ErrorParser(
         var declared = contract.AllInterfaces.Add(contract).SelectMany(static i => i.GetMembers().Add(i))
             .SelectMany(static s => s.GetAttributes().Where(IsDeclaration)).Select(TypeOf).ToList();
         var assemblies = ArgumentTypes.IsOfTheFramework(type) ? [compilation.Assembly] : new[] { compilation.Assembly, type.ContainingAssembly };
+        var isOfLibrary = ArgumentTypes.IsOfTheFramework(type) || new TypeTable(compilation).IsOfPackage(type);
         foreach (var subclass in assemblies.SelectMany(Symbols.Types).Where(static t => !t.IsAbstract))
         {
             var added = ErrorState.Hierarchy(subclass).TakeWhile(t => !declared.Contains(t, SymbolEqualityComparer.Default)).ToList();
-            if (SymbolEqualityComparer.Default.Equals(added.LastOrDefault()?.BaseType, type)
-                && added.SelectMany(static t => t.GetMembers()).FirstOrDefault(static m => ErrorState.IsPublicData(m) && !m.IsOverride) is { } member)
+            if (!SymbolEqualityComparer.Default.Equals(added.LastOrDefault()?.BaseType, type))
             {
-                Report(Rules.UndeclaredErrorSubclass, declaration, subclass.ToDisplayString(Symbols.Readable), member.Name);
+                continue;
             }
+
+            // The service may never throw a library's subclasses, nor those of an error as general as ArgumentException.
+            var name = subclass.ToDisplayString(Symbols.Readable);
+            var data = added.SelectMany(static t => t.GetMembers())
+                .Where(static m => ErrorState.IsPublicData(m) && !m.IsOverride && !ErrorState.IsLeftOut(m)).ToList();
+            if (!isOfLibrary && data.Find(IsStored) is { } stored)
+            {
+                Report(Rules.UndeclaredErrorSubclass, declaration, name, stored.Name);
+            }
+            else if (data.Count > 0)
+            {
+                var explanation = $"it reaches the caller as '{type.Name}', without '{data[0].Name}'. To keep it, add [RpcError<{name}>]";
+                Suspect(Rules.UndeclaredErrorSubclass, declaration, name, explanation);
+            }
+        }
+
+        static bool IsStored(ISymbol member) =>
+            member is not IPropertySymbol property || Storage.IsAutomatic(property.GetMethod) || Storage.Exposed(property) is not null;
+    }
+
+    private void Suspect(DiagnosticDescriptor rule, AttributeData declaration, string subject, string explanation)
+    {
+        if (_reported.Add((declaration, subject)))
+        {
+            report?.Invoke(Findings.Suspect(rule, PlaceOf(declaration), subject, explanation));
         }
     }
 
@@ -132,7 +166,7 @@ internal sealed class ErrorParser(
     {
         if (_reported.Add((declaration, arguments[0])))
         {
-            report?.Invoke(rule, PlaceOf(declaration), [TypeOf(declaration).ToDisplayString(Symbols.Readable), .. arguments]);
+            report?.Invoke(Diagnostic.Create(rule, PlaceOf(declaration), [TypeOf(declaration).ToDisplayString(Symbols.Readable), .. arguments]));
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Errors;
@@ -21,6 +22,7 @@ internal sealed class ErrorState
     private readonly Compilation _compilation;
     private readonly IReadOnlyList<string> _ignored;
     private readonly List<IPropertySymbol> _properties;
+    private IMethodSymbol? _constructor;
 
     public ErrorState(INamedTypeSymbol type, Compilation compilation, IReadOnlyList<string> ignored)
     {
@@ -46,7 +48,8 @@ internal sealed class ErrorState
 
     public List<Member> Members { get; } = [];
 
-    public List<(string Member, string Reason)> Losses { get; } = [];
+    /// <summary>Only the analyzer takes the time to ask whether a loss is sure.</summary>
+    public List<(string Member, string Reason, Func<bool> IsSure)> Losses { get; } = [];
 
     /// <summary>The ignored names that the class doesn't have.</summary>
     public IReadOnlyList<string> UnknownIgnored { get; }
@@ -65,6 +68,9 @@ internal sealed class ErrorState
     public static bool IsPublicData(ISymbol member) =>
         member is { IsStatic: false, DeclaredAccessibility: Accessibility.Public } and (IFieldSymbol or IPropertySymbol { IsIndexer: false, GetMethod: not null });
 
+    public static bool IsLeftOut(ISymbol member) => ArgumentTypes.IsIgnored(member)
+        || MessageAttributes.AllHiding(member).Any(static name => name is "JsonIgnore" or "NonSerialized" or "IgnoreMember");
+
     private void AddField(IFieldSymbol field)
     {
         var declared = field.AssociatedSymbol ?? field;
@@ -79,7 +85,7 @@ internal sealed class ErrorState
 
         if (shown is null && readers.Count == 0)
         {
-            Losses.Add((name, "no public property shows it"));
+            Losses.Add((name, "no public property shows it", () => IsState(field)));
         }
         else
         {
@@ -109,7 +115,7 @@ internal sealed class ErrorState
         if (member.Type.IsRefLikeType || member.Type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer
             || !_compilation.IsSymbolAccessibleWithin(member.Type, _compilation.Assembly))
         {
-            Losses.Add((DeclaredName(member.Symbol), "generated code can't use its type"));
+            Losses.Add((DeclaredName(member.Symbol), "generated code can't use its type", () => member.Symbol is not IFieldSymbol field || IsState(field)));
         }
         else if (Members.Find(m => m.Name == member.Name) is not { } other)
         {
@@ -117,25 +123,27 @@ internal sealed class ErrorState
         }
         else if (!other.Symbol.IsOverride)
         {
-            Losses.Add((DeclaredName(member.Symbol), "another member has the same name"));
+            Losses.Add((DeclaredName(member.Symbol), "another member has the same name", static () => true));
         }
     }
 
     private void ChooseConstructor()
     {
         var needed = Members.Where(static m => m is { IsField: false, Symbol: IPropertySymbol { SetMethod: null } }).ToList();
-        var best = Constructors().Where(c => c.Parameters.All(p => p.RefKind == RefKind.None && (IsAccountedFor(p) || p.HasExplicitDefaultValue)
+        _constructor = Constructors().Where(c => c.Parameters.All(p => p.RefKind == RefKind.None && (IsAccountedFor(p) || p.HasExplicitDefaultValue)
                 && _compilation.IsSymbolAccessibleWithin(p.Type, _compilation.Assembly)))
-            .Select(c => c.Parameters.Select(p => new ErrorArgumentModel(ArgumentTypes.NameOf(p.Type), SourceOf(p))).ToList())
-            .OrderByDescending(arguments => needed.Count(m => arguments.Any(a => a.Source == m.Name)))
-            .ThenByDescending(static arguments => arguments.Count(static a => a.Source is not null))
-            .ThenBy(static arguments => arguments.Count)
+            .OrderByDescending(c => needed.Count(m => c.Parameters.Any(p => SourceOf(p) == m.Name)))
+            .ThenByDescending(c => c.Parameters.Count(p => SourceOf(p) is not null))
+            .ThenBy(static c => c.Parameters.Length)
             .FirstOrDefault();
+        var best = _constructor?.Parameters.Select(p => new ErrorArgumentModel(ArgumentTypes.NameOf(p.Type), SourceOf(p))).ToList();
         Constructor = best is null ? null : new EquatableArray<ErrorArgumentModel>(best);
         foreach (var member in needed.Where(m => best?.Any(a => a.Source == m.Name) != true))
         {
             Members.Remove(member);
-            Losses.Add((member.Name, "it isn't an auto-property, and has neither a setter nor a matching constructor parameter"));
+            // A getter of another assembly may compute its value from the members that travel.
+            var reason = "it isn't an auto-property, and has neither a setter nor a matching constructor parameter";
+            Losses.Add((member.Name, reason, () => IsOwn(member.Symbol)));
         }
     }
 
@@ -150,8 +158,16 @@ internal sealed class ErrorState
         var readers = all.Where(m => !IsOwn(m) && !IsIgnored(m) && !ArgumentTypes.IsOfTheFramework(m.ContainingType) && Members.All(known => known.Name != m.Name)
             && m is IPropertySymbol { Name: Message }
                 or IMethodSymbol { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, ReturnsVoid: false, IsOverride: false });
-        Losses.AddRange(readers.Select(m => (m.Name, $"it may depend on the constructor parameter '{parameter.Name}', which matches no property")));
+        foreach (var reader in readers)
+        {
+            Losses.Add((reader.Name, $"it may depend on the constructor parameter '{parameter.Name}', which matches no property", static () => false));
+        }
     }
+
+    private bool IsState(IFieldSymbol field) => new LossProof(new TypeTable(_compilation), _type, IsReceived).IsLost(field);
+
+    private bool IsReceived(ISymbol symbol) =>
+        symbol is IParameterSymbol parameter ? SourceOf(parameter) is not null : SymbolEqualityComparer.Default.Equals(symbol, _constructor);
 
     private IEnumerable<IMethodSymbol> Constructors() => _type.InstanceConstructors.Where(static c => c.Parameters.All(static p => p.Type.Name != "SerializationInfo"));
 
@@ -167,9 +183,7 @@ internal sealed class ErrorState
 
     private bool IsOwn(ISymbol member) => SymbolEqualityComparer.Default.Equals(member.ContainingAssembly, _compilation.Assembly);
 
-    private bool IsIgnored(ISymbol member) => _ignored.Contains(DeclaredName(member)) || ArgumentTypes.IsIgnored(member)
-        || member.GetAttributes().Any(static a => a.AttributeClass?.Name is "NonSerializedAttribute" or "IgnoreMemberAttribute"
-            || (a.AttributeClass?.Name == "JsonIgnoreAttribute" && a.NamedArguments.All(static condition => condition.Value.Value is 1)));
+    private bool IsIgnored(ISymbol member) => _ignored.Contains(DeclaredName(member)) || IsLeftOut(member);
 
     /// <summary>"sku" for "&lt;sku&gt;P", the field of a primary constructor's parameter.</summary>
     private static string DeclaredName(ISymbol member) => member.Name.StartsWith("<", StringComparison.Ordinal) ? member.Name.Split('<', '>')[1] : member.Name;

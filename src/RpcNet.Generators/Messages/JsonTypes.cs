@@ -24,7 +24,8 @@ internal static class JsonTypes
         if (!hasConverters && FindProblem(type.Symbol) is { } problem)
         {
             var advice = "List the type in a JsonSerializerContext whose [JsonSourceGenerationOptions] name a converter";
-            type.Losses.Add(MessageLoss.OfMember(type.Symbol, $"System.Text.Json {problem}. {advice}"));
+            var loss = MessageLoss.OfMember(type.Symbol, $"System.Text.Json {problem.Text}. {advice}");
+            type.Losses.Add(problem.Proof is null ? loss.Suspected() : loss with { Proof = problem.Proof });
         }
     }
 
@@ -45,11 +46,11 @@ internal static class JsonTypes
     private static bool IsOpen(ISymbol? accessor, ISymbol member) =>
         accessor is not null && (accessor.DeclaredAccessibility == Accessibility.Public || Find(member, "JsonInclude") is not null);
 
-    private static string? FindProblem(ITypeSymbol root)
+    private static Problem? FindProblem(ITypeSymbol root)
     {
         List<ITypeSymbol> open = [root];
         var seen = new HashSet<ISymbol>(SymbolEqualityComparer.Default);
-        string? problem = null;
+        Problem? problem = null;
         for (var i = 0; i < open.Count && seen.Count < MaxTypes && problem is null; i++)
         {
             var type = Symbols.WithoutNullable(open[i]);
@@ -61,7 +62,7 @@ internal static class JsonTypes
     }
 
     /// <summary>Checks one type, and adds the types within it to <paramref name="open"/>.</summary>
-    private static string? Check(ITypeSymbol type, List<ITypeSymbol> open)
+    private static Problem? Check(ITypeSymbol type, List<ITypeSymbol> open)
     {
         var name = type.ToDisplayString(Symbols.Readable);
         if (type.TypeKind is TypeKind.Enum or TypeKind.Dynamic or TypeKind.TypeParameter || name == "object" || FrameworkTypes.IsJson(name)
@@ -75,7 +76,7 @@ internal static class JsonTypes
             open.Add(item);
             var isCreated = CollectionForm.Of(type) is { } form && (form.IsMutable || FrameworkTypes.Contains(type));
             var fieldsForItems = type.BaseType?.BaseType is null ? 1 : 0;
-            return isCreated && Storage.Fields(type).Count() <= fieldsForItems ? null : $"can't restore '{name}'";
+            return isCreated && Storage.Fields(type).Count() <= fieldsForItems ? null : new($"can't restore '{name}'");
         }
 
         var derived = MessageAttributes.All(type, Namespace, "JsonDerivedType").Select(static a => a.Argument(0)).OfType<ITypeSymbol>();
@@ -84,7 +85,7 @@ internal static class JsonTypes
             : type is INamedTypeSymbol { IsAbstract: false } named
                 && Storage.Hierarchy(type).Where(FrameworkTypes.Contains).All(FrameworkTypes.IsTransparent)
                 && ConstructorOf(named) is { } constructor ? CheckMembers(named, constructor, open)
-            : $"can't create '{name}'";
+            : new($"can't create '{name}'");
     }
 
     private static IMethodSymbol? ConstructorOf(INamedTypeSymbol type)
@@ -94,7 +95,7 @@ internal static class JsonTypes
             ?? visible.Find(c => visible.Count == 1 || c.Parameters.IsEmpty);
     }
 
-    private static string? CheckMembers(INamedTypeSymbol type, IMethodSymbol constructor, List<ITypeSymbol> open)
+    private static Problem? CheckMembers(INamedTypeSymbol type, IMethodSymbol constructor, List<ITypeSymbol> open)
     {
         var parameters = new HashSet<string>(constructor.Parameters.Select(static p => p.Name), StringComparer.OrdinalIgnoreCase);
         var written = Storage.Members(type).Where(static m => IsOpen(m, m) && !IsIgnored(m)).ToList();
@@ -103,11 +104,20 @@ internal static class JsonTypes
         open.AddRange((FrameworkTypes.Contains(type) ? written : read).Where(static m => !HasConverter(m)).Select(Storage.TypeOf));
 
         var known = read.Concat(Storage.Members(type).Where(IsIgnored)).Select(static m => m is IPropertySymbol p ? Storage.Exposed(p) : m);
-        var lost = Storage.Fields(type).Except(known, SymbolEqualityComparer.Default).FirstOrDefault();
+        var lost = Storage.Fields(type).Except(known, SymbolEqualityComparer.Default).OfType<IFieldSymbol>().ToList();
         var secret = written.Find(static m => MessageAttributes.HiddenBy(m) is not null || MessageAttributes.IsLeftOut(m));
-        return !parameters.IsSubsetOf(written.Select(static m => m.Name)) ? $"can't call the constructor of '{type.Name}'"
-            : lost is not null ? $"doesn't restore '{type.Name}.{Storage.NameOf(lost)}'"
-            : secret is not null ? $"sends '{type.Name}.{secret.Name}', which is hidden from other serializers"
+        return !parameters.IsSubsetOf(written.Select(static m => m.Name)) ? new($"can't call the constructor of '{type.Name}'")
+            : secret is not null ? new($"sends '{type.Name}.{secret.Name}', which is hidden from other serializers", static _ => true)
+            : lost.Count > 0 ? new($"doesn't restore '{type.Name}.{Storage.NameOf(lost[0])}'", LosesState)
             : null;
+
+        bool LosesState(TypeTable types) => lost.Exists(new LossProof(types, type, IsReceived).IsLost);
+
+        bool IsReceived(ISymbol symbol) => symbol is IParameterSymbol || SymbolEqualityComparer.Default.Equals(symbol, constructor)
+            || read.Contains((symbol as IMethodSymbol)?.AssociatedSymbol, SymbolEqualityComparer.Default);
     }
+
+    /// <param name="Text">What System.Text.Json does wrong.</param>
+    /// <param name="Proof">Null if the call fails instead of losing something.</param>
+    private sealed record Problem(string Text, Func<TypeTable, bool>? Proof = null);
 }

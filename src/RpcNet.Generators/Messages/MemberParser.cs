@@ -163,7 +163,7 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         }
         else if (field.Type.Name.EndsWith("Stack", StringComparison.Ordinal) && member.Parameter is not null && !SymbolEqualityComparer.Default.Equals(member.Type.Symbol, field.Type))
         {
-            owner.Losses.Add(MessageLoss.OfMember(member.Symbol, "the constructor copies it into a stack, which may reverse it. Give the parameter another name"));
+            owner.Losses.Add(MessageLoss.OfMember(member.Symbol, "the constructor copies it into a stack, which may reverse it. Give the parameter another name").Suspected());
         }
         else if (IsComparable(member) && (member.IsStored || !Storage.HasSource(owner.Symbol))
             && types.Compilation.ClassifyCommonConversion(member.Type.Symbol, field.Type) is { IsIdentity: true } or { IsReference: true })

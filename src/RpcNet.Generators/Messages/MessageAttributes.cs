@@ -34,21 +34,21 @@ internal static class MessageAttributes
         Policy(member) is { } policy ? policy.Named("Ignore") is true : Find(member, DataContracts, "IgnoreDataMember") is not null;
 
     /// <summary>The name of an attribute that hides the member from another serializer.</summary>
-    public static string? HiddenBy(ISymbol? member)
+    public static string? HiddenBy(ISymbol? member) =>
+        member is null ? null : AllHiding(member).FirstOrDefault() ?? HiddenBy((member as IPropertySymbol)?.OverriddenProperty);
+
+    /// <summary>The names of such attributes on the member itself.</summary>
+    public static IEnumerable<string> AllHiding(ISymbol member)
     {
-        var attribute = member?.GetAttributes().FirstOrDefault(static a => a.AttributeClass?.Name switch
+        var attributes = member.GetAttributes().Where(static a => a.AttributeClass?.Name switch
         {
             // The other conditions only omit default values. 1 is Always, and 4 is WhenWriting.
             "JsonIgnoreAttribute" => a.Named("Condition") is null or 1 or 4,
             "NonSerializedAttribute" or "XmlIgnoreAttribute" or "ProtoIgnoreAttribute" or "MemoryPackIgnoreAttribute" or "IgnoreMemberAttribute" => true,
             _ => false,
         });
-        return attribute?.AttributeClass!.Name.Replace("Attribute", "") ?? member switch
-        {
-            IFieldSymbol field when Storage.HasNotSerializedFlag(field) => "NonSerialized",
-            IPropertySymbol property => HiddenBy(property.OverriddenProperty),
-            _ => null,
-        };
+        var names = attributes.Select(static a => a.AttributeClass!.Name.Replace("Attribute", ""));
+        return member is IFieldSymbol field && Storage.HasNotSerializedFlag(field) ? names.Append("NonSerialized") : names;
     }
 
     /// <summary>Whether MessagePack-CSharp serializes the type. [GenerateShape] takes precedence over its attributes.</summary>

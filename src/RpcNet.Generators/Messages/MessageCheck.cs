@@ -46,7 +46,8 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
             var isFixedAtMethod = FrameworkTypes.Contains(type) && part.Member is null && loss.Rule.Id != Rules.NeedsConverter.Id;
             var cause = isFixedAtMethod ? payload.Place.ToString() : loss.Symbol.OriginalDefinition.ToString();
             var isOfType = part.Type.UnsupportedReason is not null && !FrameworkTypes.Contains(type);
-            Once($"{(isOfType ? "" : cause)} {loss.Explanation}", loss.At(place ?? payload.Place), report);
+            var diagnostic = loss.At(place ?? payload.Place, isEditable: _parts.Editable(loss.Symbol) is not null);
+            Once($"{(isOfType ? "" : cause)} {loss.Explanation}", diagnostic, report);
         }
 
         return part.Next();
@@ -62,7 +63,8 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         var arguments = new HashSet<ISymbol>(Symbols.AllTypeArguments(type), SymbolEqualityComparer.Default);
         var within = part.Walk([], p => arguments.Contains(p.Type.Symbol) ? [] : p.Next()).ToLookup(p => arguments.Contains(p.Type.Symbol));
         var causes = own.Concat(within[false].SelectMany(p => Losses(p, payload)))
-            .GroupBy(static l => (l.Rule.Id, l.Symbol.OriginalDefinition.ToString())).Select(static g => g.First()).ToList();
+            .GroupBy(static l => (l.Rule.Id, l.Symbol.OriginalDefinition.ToString()))
+            .Select(static g => g.OrderByDescending(static l => l.IsError).First()).ToList();
         var isNear =
             causes.Any(c => !c.DependsOnValue && (own.Contains(c) || c.Symbol.ContainingAssembly?.Name == type.ContainingAssembly.Name));
         var hasJson = isNear && !causes.Any(RemainsInJson) && JsonTypes.CanTravel(model.Types, type);
@@ -87,8 +89,11 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     private List<MessageLoss> Losses(MessagePart part, Payload payload) =>
     [
         .. _parts.Check(part, payload)
-            .Where(l => compilation.Options.SpecificDiagnosticOptions.GetValueOrDefault(l.Rule.Id) != ReportDiagnostic.Suppress),
+            .Where(l => !IsOff(l.Rule) && !(l.IsSuspected && IsOff(Rules.Unproven))),
     ];
+
+    private bool IsOff(DiagnosticDescriptor rule) =>
+        compilation.Options.SpecificDiagnosticOptions.GetValueOrDefault(rule.Id) == ReportDiagnostic.Suppress;
 
     private void Once(string cause, Diagnostic diagnostic, Action<Diagnostic> report)
     {

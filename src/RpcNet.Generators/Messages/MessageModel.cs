@@ -89,7 +89,12 @@ internal sealed class MessageModel
             if (IsComplete && member.ExceedsShape && Obstacles.Find(type, member) is { } obstacle)
             {
                 type.Members.Remove(member);
-                type.Losses.Add(MessageLoss.OfMember(member.Symbol, obstacle));
+
+                // Any code can change the content of a list or an entity. Any other member may be a constant.
+                var loss = MessageLoss.OfMember(member.Symbol, obstacle);
+                var hasContent = Storage.TypeOf(member.Symbol) is var held && (CollectionForm.Of(held) is { IsMutable: true }
+                    || (held.IsReferenceType && member.Type.Members.Count > 0));
+                type.Losses.Add(hasContent ? loss : loss.IfState(type, member.Fields));
             }
         }
     }

@@ -140,23 +140,32 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
     {
         foreach (var member in type.Members.Where(static m => MessageAttributes.Policy(m.Symbol) is null).ToList())
         {
-            if (member.Fields.Prepend(member.Symbol).Select(MessageAttributes.HiddenBy).FirstOrDefault(static a => a is not null) is not { } attribute)
+            var attribute = HiddenBy(member.Fields.Prepend(member.Symbol));
+
+            // The codec sends what the type's shape sends, and nothing else that may be a secret.
+            if (attribute is not null && member.ExceedsShape)
             {
+                type.Members.Remove(member);
+                var explanation = $"[{attribute}] and no public setter, so it isn't sent";
+                type.Losses.Add(new MessageLoss(Rules.HiddenMember, member.Symbol, explanation).Suspected());
                 continue;
             }
 
-            // The codec sends what the type's shape sends, and nothing else that may be a secret.
-            if (member.ExceedsShape)
+            // Json.NET also reads the attributes of interfaces. XmlSerializer does send the flag of an optional element.
+            attribute ??= HiddenBy(_symbol.AllInterfaces.SelectMany(i => i.GetMembers(member.Symbol.Name)));
+            var isXmlFlag = attribute == "XmlIgnore" && member.Symbol.Name.EndsWith("Specified", StringComparison.Ordinal);
+            if (attribute is not (null or "IgnoreMember") && member.Getter is not null && !isXmlFlag)
             {
-                type.Members.Remove(member);
-                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}] and isn't sent"));
-            }
-            else if (attribute != "IgnoreMember")
-            {
-                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}], but is sent"));
+                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}], but is sent") { Proof = _ => !IsPlumbing(member) });
             }
         }
+
+        static string? HiddenBy(IEnumerable<ISymbol> all) => all.Select(MessageAttributes.HiddenBy).FirstOrDefault(static a => a is not null);
     }
+
+    /// <summary>Whether a package hides the member because it can't be serialized, as with the HTTP response of an SDK's object.</summary>
+    private bool IsPlumbing(MessageMember member) => types.IsOfPackage(member.Symbol.ContainingType)
+        && MessageType.Reach([member.Type], static t => t.Parts).Exists(static t => t.Kind == MessageKind.Opaque || t.IsUntyped);
 
     private void CheckNamesAndKeys()
     {
@@ -170,7 +179,7 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
             if (problem is not null)
             {
                 type.Members.Remove(member);
-                type.Losses.Add(MessageLoss.OfMember(member.Symbol, problem));
+                type.Losses.Add(MessageLoss.OfMember(member.Symbol, problem) with { IsSuspected = member.IsComputed });
             }
         }
 

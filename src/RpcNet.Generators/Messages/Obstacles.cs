@@ -22,17 +22,17 @@ internal static class Obstacles
 
         if (parts.Exists(static t => t.IsUntyped))
         {
-            return "it has no public setter, and an 'object' in it may hold a value that fails the call. " + MessageLoss.Decide;
+            return "it's left out, because it has no public setter, and an 'object' in it may hold a value that fails the call. " + MessageLoss.Decide;
         }
 
         if (member.Type.Element?.Members.Find(m => m.Type == owner && !m.ExceedsShape) is { } back)
         {
-            return $"its items may refer back with '{back.Symbol.Name}', and a cycle can't be sent. Add [IgnoreDataMember] to one of the two, or [PropertyShape] to send it";
+            return $"it's left out, because its items may refer back with '{back.Symbol.Name}', and a cycle can't be sent. Add [IgnoreDataMember] to one of the two, or [PropertyShape] to send it";
         }
 
         return !IsReference(member) ? null
-            : MayReferBack(owner, member.Type) ? "it may refer back to the object that holds this one, and a cycle can't be sent. " + MessageLoss.Decide
-            : MayBeObserved(member) ? "the constructor may subscribe to its events, and the receiver would replace it afterwards. " + MessageLoss.Decide
+            : MayReferBack(owner, member.Type) ? "it's left out, because it may refer back to the object that holds this one, and a cycle can't be sent. " + MessageLoss.Decide
+            : MayBeObserved(member) ? "it's left out, because the constructor may subscribe to its events, and the receiver would replace it afterwards. " + MessageLoss.Decide
             : null;
     }
 

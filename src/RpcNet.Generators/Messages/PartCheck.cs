@@ -7,10 +7,11 @@ namespace RpcNet.Generators.Messages;
 /// <summary>Finds what's wrong with one part of a message, without the parts within it.</summary>
 internal sealed class PartCheck(Compilation compilation, MessageModel model)
 {
-    private readonly DerivedTypeCheck _derived = new(model.Types.Compilation);
+    private readonly DerivedTypeCheck _derived = new(model);
     private readonly GeneratedTypes _generated = new(compilation);
     private readonly bool _hasMessagePack = Symbols.HasMessagePackCSharp(compilation);
     private readonly Dictionary<MessageType, List<MessageLoss>> _doubts = [];
+    private readonly Dictionary<MessageType, List<MessageLoss>> _judged = [];
 
     public IEnumerable<MessageLoss> Check(MessagePart part, Payload payload)
     {
@@ -18,7 +19,7 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
         var subject = part.Member?.Symbol ?? type.Symbol;
         if (type.UnsupportedReason is { } reason)
         {
-            return [Fail(MessageLoss.OfMember(subject, reason), Rules.UnserializableType, reason)];
+            return [Fail(MessageLoss.OfMember(subject, reason).Suspected(), Rules.UnserializableType, reason)];
         }
 
         if (type.NeedsShape)
@@ -29,7 +30,9 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
         if (type.Kind == MessageKind.Attributed && !_hasMessagePack)
         {
             return [Fail(
-                MessageLoss.OfMember(type.Symbol, "it needs the package RpcNet.Serialization.MessagePack"), Rules.MissingMessagePack, "")];
+                MessageLoss.OfMember(type.Symbol, "it needs the package RpcNet.Serialization.MessagePack").Suspected(),
+                Rules.MissingMessagePack,
+                "")];
         }
 
         if (part.InMessagePackCSharp && type.Kind != MessageKind.Attributed)
@@ -42,30 +45,33 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
 
         if (_generated.IsMissed(type))
         {
-            return Warn(true,
-                $"another source generator writes members of '{type.Name}', which RpcNet's can't see. Move the type to another project");
+            var hasJson = JsonTypes.HasConverter(type.Symbol);
+            var missed = $"another source generator writes members of '{type.Name}', which RpcNet's can't see. Move the type to another project"
+                + (hasJson ? $", or add [assembly: RpcJson(typeof({type.Name}))]" : "");
+            return [MessageLoss.OfMember(subject, missed) with { JsonType = hasJson ? type.Symbol : null }];
         }
 
         var sorted = (type.Key ?? type.Element)?.Name;
         return
         [
-            .. type.Losses.Select(
+            .. Judge(part).Select(
                 l => FrameworkTypes.Contains(type.Symbol) && l.Rule.Id != Rules.NeedsConverter.Id ? l with { Symbol = subject } : l),
             .. Doubts(type),
             .. part.IsCase ? [] : _derived.Check(type, payload),
-            .. type.Members.Where(static m => MessageAttributes.Find(m.Symbol, "MessagePack", "IgnoreMember") is not null)
+            .. type.Members.Where(m => MessageAttributes.Find(m.Symbol, "MessagePack", "IgnoreMember") is not null
+                    && (part.IsStrict || MessageAttributes.Policy(m.Symbol) is null))
                 .Select(m => Fail(
                     new(Rules.HiddenMember, m.Symbol, "[IgnoreMember], but is sent"), Rules.IgnoreMemberWithoutEffect, type.Symbol.Name)),
             .. Warn(LacksOrder(part), $"the receiver doesn't know how to sort '{sorted}'. Implement IComparable<T>, or add [UseComparer]"),
         ];
 
-        MessageLoss[] Warn(bool applies, string explanation) => applies ? [MessageLoss.OfMember(subject, explanation)] : [];
+        MessageLoss[] Warn(bool applies, string explanation) => applies ? [MessageLoss.OfMember(subject, explanation).Suspected()] : [];
 
         MessageLoss Fail(MessageLoss loss, DiagnosticDescriptor error, string detail) =>
-            part.IsStrict ? loss with { Rule = error, OfMethod = [payload.Method, detail] } : loss;
+            part.IsStrict ? loss with { Rule = error, OfMethod = [payload.Method, detail], IsSuspected = false } : loss;
     }
 
-    /// <summary>The compiler drops diagnostics in generated files.</summary>
+    /// <summary>A tool would overwrite a change to a file that it generates.</summary>
     public Location? Editable(ISymbol? symbol) =>
         MessageAttributes.Find(symbol as ITypeSymbol ?? symbol?.ContainingType, "System.CodeDom.Compiler", "GeneratedCode") is null
             ? symbol?.Locations.FirstOrDefault(
@@ -78,6 +84,26 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
         && !(part.Member is { } member && member.Type == part.Type
             && (member.Comparer is not null || member.IsFilled
                 || (member.Parameter is null && Bodies.Initializer(member.Symbol) is not null)));
+
+    /// <summary>Returns the type's losses after their proofs.</summary>
+    private List<MessageLoss> Judge(MessagePart part)
+    {
+        // A type without a format may still travel by its shape. In a package's type, it may be a member that the application leaves null.
+        var type = part.Type;
+        if (type.Kind == MessageKind.Opaque
+            && (model.Types.HasShape(type.Symbol) || (part.Member is { } member && model.Types.IsOfPackage(member.Symbol.ContainingType))))
+        {
+            return type.Losses.ConvertAll(static l => l.Suspected());
+        }
+
+        if (!_judged.TryGetValue(type, out var losses))
+        {
+            losses = type.Losses.ConvertAll(l => l.Proof?.Invoke(model.Types) == false ? l.Suspected() : l);
+            _judged[type] = losses;
+        }
+
+        return losses;
+    }
 
     /// <summary>State that's known to be lost would be reported a second time, with the code that uses it.</summary>
     private List<MessageLoss> Doubts(MessageType type)
@@ -117,6 +143,6 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
 
         var holders = MessageType.Reach([model.Find(payload.Type.ToDisplayString(Symbols.Readable))!], static t => t.Parts)
             .Where(static t => t.Symbol is INamedTypeSymbol holder && ShapeSource.IsShapeable(holder));
-        return MessageType.Reach(holders, static t => t.Parts).Contains(part.Type) ? [] : [loss];
+        return MessageType.Reach(holders, static t => t.Parts).Contains(part.Type) ? [] : [loss.Suspected()];
     }
 }

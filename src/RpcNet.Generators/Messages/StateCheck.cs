@@ -34,20 +34,22 @@ internal static class StateCheck
         {
             if (!type.Symbol.AllInterfaces.Any(static i => i.Name == "IMessagePackSerializationCallbacks"))
             {
-                type.Losses.Add(MessageLoss.OfMember(type.Symbol, $"'{callback.Name}' isn't called. Call it from IMessagePackSerializationCallbacks.OnAfterDeserialize"));
+                type.Losses.Add(MessageLoss.OfMember(type.Symbol, $"'{callback.Name}' isn't called. Call it from IMessagePackSerializationCallbacks.OnAfterDeserialize").Suspected());
             }
         }
 
-        if (NamedInstance(type) is { } instance)
+        if (NamedInstances(type) is { Count: > 0 } named)
         {
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"the receiver gets a copy, which doesn't equal '{instance.Name}', because the class has no Equals"));
+            // A single one, such as Empty, is usually a convenience that nobody compares with.
+            var reason = $"the receiver gets a copy, which doesn't equal '{named[0].Name}', because the class has no Equals";
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, reason) with { IsSuspected = named.Count == 1 });
         }
 
         if (type is { Constructor: null, Symbol: INamedTypeSymbol { IsReferenceType: true } or INamedTypeSymbol { InstanceConstructors.Length: > 1 }, Losses.Count: 0 }
             && NeedsInitializers(type, rest))
         {
             type.Losses.Add(MessageLoss.OfMember(
-                type.Symbol, "no constructor fits its members, so its initializers don't run. Add a constructor without parameters, which may be private"));
+                type.Symbol, "no constructor fits its members, so its initializers don't run. Add a constructor without parameters, which may be private").Suspected());
         }
     }
 
@@ -66,7 +68,7 @@ internal static class StateCheck
         if (Storage.Members((INamedTypeSymbol)type.Symbol).OfType<IPropertySymbol>()
             .FirstOrDefault(static p => !FrameworkTypes.Contains(p.ContainingType) && Storage.IsStripped(p.ContainingType) && Storage.IsAutomatic(p.GetMethod)) is { } extra)
         {
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"only its items travel, without '{extra.Name}'"));
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"only its items travel, without '{extra.Name}'").Suspected());
         }
     }
 
@@ -75,14 +77,14 @@ internal static class StateCheck
         Remaining(type).Where(static f => MessageAttributes.HiddenBy(Storage.Declaration(f)) != "IgnoreMember"),
         "MessagePack-CSharp can't set it. Give it a [Key] and a public setter or constructor parameter, or add [IgnoreMember] to leave it out");
 
-    /// <summary>Finds a value of a class that works like an enum: its few instances are compared by reference.</summary>
-    private static ISymbol? NamedInstance(MessageType type) =>
+    /// <summary>Finds the values of a class that works like an enum: its few instances are compared by reference.</summary>
+    private static List<ISymbol> NamedInstances(MessageType type) =>
         type.Symbol is INamedTypeSymbol { IsReferenceType: true } symbol
         && symbol.InstanceConstructors.All(static c => c.DeclaredAccessibility != Accessibility.Public)
         && !Storage.Hierarchy(symbol).SelectMany(static t => t.GetMembers("Equals")).Any(static m => m.IsOverride)
-            ? symbol.GetMembers().FirstOrDefault(m => m is IFieldSymbol or IPropertySymbol && m is { IsStatic: true, DeclaredAccessibility: Accessibility.Public }
-                && SymbolEqualityComparer.Default.Equals(Storage.TypeOf(m), symbol))
-            : null;
+            ? [.. symbol.GetMembers().Where(m => m is IFieldSymbol or IPropertySymbol && m is { IsStatic: true, DeclaredAccessibility: Accessibility.Public }
+                && SymbolEqualityComparer.Default.Equals(Storage.TypeOf(m), symbol))]
+            : [];
 
     private static IEnumerable<IFieldSymbol> Remaining(MessageType type)
     {
@@ -101,11 +103,19 @@ internal static class StateCheck
     private static void Report(MessageType type, IEnumerable<IFieldSymbol> fields, string explanation)
     {
         var lost = fields.Where(f => !IsEvent(f) && !IsLock(f) && !IsBookkeeping(type, f) && !IsLeftOut(type, f)).ToList();
-        type.Losses.AddRange(lost.Where(static f => Storage.HasSource(f.ContainingType)).Select(f => MessageLoss.OfMember(Storage.Declaration(f), explanation)));
+        foreach (var field in lost.Where(static f => Storage.HasSource(f.ContainingType)))
+        {
+            // The field that keeps a primary constructor's parameter can't have attributes.
+            var isParameter = field.Name.EndsWith(">P", StringComparison.Ordinal);
+            var advice = isParameter ? "no public member carries it. Add a public property that returns it" : explanation;
+            type.Losses.Add(MessageLoss.OfMember(Storage.Declaration(field), advice).IfState(type, [field]));
+        }
+
         if (lost.FindAll(static f => !Storage.HasSource(f.ContainingType)) is { Count: > 0 } foreign)
         {
             type.Losses.Add(MessageLoss.OfType(type.Symbol,
-                $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
+                $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}")
+                .IfState(type, foreign));
         }
     }
 
@@ -120,7 +130,7 @@ internal static class StateCheck
                 : null;
             if (reason is not null)
             {
-                type.Losses.Add(MessageLoss.OfType(type.Symbol, reason));
+                type.Losses.Add(MessageLoss.OfType(type.Symbol, reason).Suspected());
                 return false;
             }
         }
@@ -153,7 +163,7 @@ internal static class StateCheck
 
     /// <summary>Whether an object needs its initializers, which run only with a constructor.</summary>
     private static bool NeedsInitializers(MessageType type, List<IFieldSymbol> rest) =>
-        rest.Any(static f => !IsEvent(f) && (f.IsReadOnly || !Storage.HasSource(f.ContainingType) || Bodies.Initializer(Storage.Declaration(f)) is not null))
+        rest.Any(static f => !IsEvent(f) && !Storage.IsPositional(Storage.Declaration(f)) && (f.IsReadOnly || !Storage.HasSource(f.ContainingType) || Bodies.Initializer(Storage.Declaration(f)) is not null))
         || Storage.Hierarchy(type.Symbol).SelectMany(static t => t.GetMembers()).Any(static m =>
             m is IEventSymbol { IsStatic: false } e && (Symbols.IsNonNullable(e.Type) || Bodies.Initializer(e) is not null))
         || type.Members.Any(static m => m.Comparer is null && CollectionForm.Of(m.Type.Symbol) is { } form && (form.Comparison != KeyComparison.None || m.Type.Symbol.Name == "ICollection")

@@ -34,6 +34,12 @@ internal static class Storage
 
     public static bool IsRequired(ISymbol member) => member is IPropertySymbol { IsRequired: true } or IFieldSymbol { IsRequired: true };
 
+    /// <summary>Whether it's the property that the compiler adds for a record's parameter.</summary>
+    public static bool IsPositional(ISymbol member) => member is IPropertySymbol { ContainingType.IsRecord: true }
+        && (HasSource(member)
+            ? member.DeclaringSyntaxReferences.Any(static r => r.GetSyntax().IsKind(SyntaxKind.Parameter))
+            : member.ContainingType.InstanceConstructors.Any(c => c.Parameters.Any(p => p.Name == member.Name)));
+
     /// <summary>The name in the source: "Id" for the backing field of Id, "id" for a captured parameter.</summary>
     public static string NameOf(ISymbol member) =>
         member.Name[0] == '<' && member.Name.LastIndexOf('>') is > 1 and var end ? member.Name.Substring(1, end - 1) : member.Name;

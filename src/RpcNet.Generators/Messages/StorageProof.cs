@@ -52,7 +52,7 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
         where !FrameworkTypes.Contains(member.Symbol.ContainingType)
         let doubt = OfGetter(member) ?? OfConstructor(member) ?? OfSetter(member)
         where doubt is not null
-        select new MessageLoss(Rules.Unproven, member.Symbol, doubt);
+        select new MessageLoss(Rules.Unproven, member.Symbol, $"{doubt}. Store the value as it is");
 
     /// <summary>A package leaves members out for its own serializer, which doesn't say that a call can do without them.</summary>
     private IEnumerable<MessageLoss> OfOtherFields() =>

@@ -96,7 +96,7 @@ internal sealed class TypeParser(TypeTable types)
             type.ExceedsShape = FrameworkTypes.IsJson(type.Name) || FrameworkTypes.IsText(type.Name);
             if (symbol.Name is "Color" or "Encoding")
             {
-                type.Losses.Add(MessageLoss.OfMember(symbol, "only its number or name travels, so it may not equal the original. Send that instead"));
+                type.Losses.Add(MessageLoss.OfMember(symbol, "only its number or name travels, so it may not equal the original. Send that instead").Suspected());
             }
         }
         else if (symbol.SpecialType == SpecialType.System_Object || type.Name == ProtobufTypes.ByteString)

@@ -92,14 +92,14 @@ public sealed class ContractAnalyzerTests
         { "[GenerateShape] public abstract partial record Message(int A);", "RPCNET016" },
         { "[GenerateShape] public partial record Message(IShape A); public interface IShape { int Corners { get; } }", "RPCNET016" },
         { "[GenerateShape] public partial record Message(int A); public record Special(int A, int B) : Message(A);", "RPCNET030" },
-        { "[GenerateShape] public partial record Message(Inner[] A); public class Inner; public class Special : Inner;", "RPCNET030" },
+        { "[GenerateShape] public partial record Message(Inner[] A); public class Inner; public class Special : Inner;", "RPCNET039" },
         { "[GenerateShape, DerivedTypeShape(typeof(One))] public abstract partial record Message; public record One : Message; public record Two : Message;", "RPCNET030" },
         { "[GenerateShape, DerivedTypeShape(typeof(Special))] public partial record Message(int A); public record Special(int A, int B) : Message(A);", "" },
         { "[GenerateShape, System.Runtime.Serialization.KnownType(typeof(Special))] public partial record Message; public record Special(int B) : Message;", "" },
         { "[GenerateShape] public partial record Message(IEnumerable<int> A, IReadOnlyDictionary<string, string> B, Uri C, Version D, (int, string) E);", "" },
         { "[GenerateShape] public partial record Message(int A) { [PropertyShape(Ignore = true)] public object? B { get; set; } }", "" },
         { "[GenerateShape] public partial record Message(int A) { [System.Runtime.Serialization.IgnoreDataMember] public object? B { get; set; } }", "" },
-        { "[GenerateShape] public partial record Message(int A) { public object B => A; private object? C { get; set; } internal object? D; }", "RPCNET033,RPCNET033" },
+        { "[GenerateShape] public partial record Message(int A) { public object B => A; private object? C { get; set; } internal object? D; }", "RPCNET039,RPCNET033" },
         { "[GenerateShape] public partial class Message { public Message? Next { get; set; } public List<Message> All { get; } = []; }", "" },
         { "[GenerateShape, Nerdbank.MessagePack.MessagePackConverter(typeof(int))] public partial class Message { public object? A { get; set; } }", "" },
     };
@@ -111,7 +111,7 @@ public sealed class ContractAnalyzerTests
         { "[MessagePackObject] public class Message;", true, "" },
         { "[Union(0, typeof(One))] public interface Message; [MessagePackObject] public class One : Message;", true, "" },
         { "[Union(0, typeof(One))] public interface Message; [MessagePackObject] public class One : Message; [MessagePackObject] public class Two : Message;", true, "RPCNET030" },
-        { "[MessagePackObject] public class Message; [MessagePackObject] public class Special : Message;", true, "RPCNET030" },
+        { "[MessagePackObject] public class Message; [MessagePackObject] public class Special : Message { [Key(0)] public int A; }", true, "RPCNET030" },
         { "[GenerateShape] public partial record Message(Inner A); [MessagePackObject] public class Inner;", false, "RPCNET031" },
         { "[GenerateShape] public partial record Message(Inner A); [MessagePackObject] public class Inner { [IgnoreMember] public int A { get; set; } }", true, "" },
         { "[GenerateShape, MessagePackObject] public partial class Message { [IgnoreMember] public int A { get; set; } }", true, "RPCNET032" },
@@ -181,7 +181,7 @@ public sealed class ContractAnalyzerTests
             """)).WithAssemblyName("Lib"));
         using var image = new MemoryStream();
         Assert.True(contracts.Emit(image).Success);
-        var application = GeneratorHarness.Compile(GeneratorHarness.Parse("public class Special : Message; public class Other : Unused;"))
+        var application = GeneratorHarness.Compile(GeneratorHarness.Parse("public class Special : Message { public int A; } public class Other : Unused;"))
             .AddReferences(MetadataReference.CreateFromImage(image.ToArray()));
         var diagnostic = Assert.Single(await AnalyzerHarness.AnalyzeAsync(application));
         Assert.Equal("RPCNET030", diagnostic.Id);

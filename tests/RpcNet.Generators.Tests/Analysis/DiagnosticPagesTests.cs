@@ -19,6 +19,10 @@ public sealed class DiagnosticPagesTests
 
         RpcNet checks your contracts and message types during the build. Each rule's page explains the fix.
 
+        To accept a loss that a rule reports, put `[SuppressMessage("RpcNet", "RPCNET030")]` with the rule's ID on the
+        declaration that the error points to. The attribute is in `System.Diagnostics.CodeAnalysis`. The rules run as an
+        analyzer, so don't set `RunAnalyzers` to false in the build that you release.
+
         | Rule | Severity | Title |
         |---|---|---|
 

@@ -138,6 +138,7 @@ public sealed class ErrorShapeTests
     [InlineData("[RpcError<IOException>, RpcError<FormatException>(Name = \"IO\")]", "", "RPCNET041")]
     [InlineData("[RpcError<E>]", "class E : Exception { public Action? A { get; } }", "RPCNET016")]
     [InlineData("[RpcError<E>(Ignore = [\"A\"])]", "class E : Exception { public Action? A { get; } }", "")]
+    [InlineData("[RpcError<E>]", "class E : Exception { [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWriting)] public Action? A { get; } }", "")]
     [InlineData("[RpcError<E>]", "class E : Exception; class F : E { public int A { get; } }", "RPCNET043")]
     [InlineData("[RpcError<E>, RpcError<F>]", "class E : Exception; class F : E { public int A { get; } } class G : F;", "")]
     [InlineData("", "class S : IService { [RpcError<IOException>] public Task A(int a) => null!; }", "RPCNET044")]

@@ -71,7 +71,8 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
             output.WriteLine($"{name}: no values, {diagnostics[name].Count} diagnostics {diagnostics[name].MaxBy(d => d.DefaultSeverity)}");
         }
 
-        return [.. names.SelectMany(name => diagnostics[name].SelectMany(d => d.Properties.Values).Select(json => (name, json!)))];
+        return [.. names.SelectMany(name => diagnostics[name].Select(d => d.Properties.GetValueOrDefault("JsonType")).OfType<string>()
+            .Select(json => (name, json)))];
     }
 
     private static Dictionary<string, List<Diagnostic>> Diagnose(string lines, string[] files, List<string> names)

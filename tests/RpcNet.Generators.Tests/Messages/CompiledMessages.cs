@@ -86,9 +86,10 @@ internal sealed class CompiledMessages
     }
 
     /// <summary>
-    /// The diagnostics that say that something is lost. Without any, a value arrives even where the build can't prove it.
+    /// The diagnostics that say that something is or may be left out. Without any, a value arrives even where the build can't prove it.
     /// </summary>
-    public List<Diagnostic> LossesOf(string name) => DiagnosticsOf(name).FindAll(d => d.Id != "RPCNET039");
+    public List<Diagnostic> LossesOf(string name) =>
+        DiagnosticsOf(name).FindAll(d => d.Id != "RPCNET039" || d.Properties.ContainsKey("SuspectedRule"));
 
     /// <summary>Calls a generic method of a test with the result of the type's method Make.</summary>
     public void WithValue(string name, Action<object> test)

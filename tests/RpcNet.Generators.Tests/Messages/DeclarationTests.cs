@@ -82,26 +82,26 @@ public sealed class DeclarationTests
 
     [Theory]
     [InlineData("public class X { [JsonIgnore] public string? Hash { get; set; } }", "RPCNET034", "'X.Hash' has [JsonIgnore], but is sent")]
-    [InlineData("public class X { [JsonIgnore] public string? Hash { get; private set; } }", "RPCNET034", "isn't sent")]
+    [InlineData("public class X { [JsonIgnore] public string? Hash { get; private set; } }", "RPCNET039", "isn't sent")]
     [InlineData("public record X([property: JsonIgnore] string Hash);", "RPCNET034", "X.Hash")]
     [InlineData("public class X { [NonSerialized] public int A; }", "RPCNET034", "X.A")]
     [InlineData("public class X { [field: NonSerialized] public int A { get; set; } }", "RPCNET034", "X.A")]
     [InlineData("public struct X(long ticks) { public long Get() => ticks; }", "RPCNET033", "X.ticks")]
-    [InlineData("public sealed class X { public static readonly X Open = new(1); private X(int id) => Id = id; public int Id { get; } }", "RPCNET035", "'Open'")]
-    [InlineData("public class X { int _bits; public bool A { get => (_bits & 1) != 0; set => _bits |= value ? 1 : 0; } public void Mark() => _bits |= 2; }", "RPCNET033", "X._bits")]
-    [InlineData("public class X { int? _n; public int N { get => _n ?? 0; set => _n = value; } }", "RPCNET033", "X._n")]
-    [InlineData("public class X { public X() { Y.Changed += () => { }; } public Y Y { get; } = new(); } public class Y { public event Action? Changed; }", "RPCNET033", "subscribe")]
-    [InlineData("public class X { List<Y> _all = []; public IReadOnlyList<Y> All => _all; } public class Y { public X? Owner { get; set; } }", "RPCNET033", "'Owner'")]
+    [InlineData("public sealed class X { public static readonly X Open = new(1); private X(int id) => Id = id; public int Id { get; } }", "RPCNET039", "'Open'")]
+    [InlineData("public class X { int _bits; public bool A { get => (_bits & 1) != 0; set => _bits |= value ? 1 : 0; } public void Mark() => _bits |= 2; }", "RPCNET039", "X._bits")]
+    [InlineData("public class X { int? _n; public int N { get => _n ?? 0; set => _n = value; } }", "RPCNET039", "X._n")]
+    [InlineData("public class X { public X() { Y.Changed += () => { }; } public Y Y { get; } = new(); } public class Y { public event Action? Changed; public int A; }", "RPCNET033", "subscribe")]
+    [InlineData("public class X { List<Y> _all = []; public IReadOnlyList<Y> All => _all; public void Add(Y y) => _all.Add(y); } public class Y { public X? Owner { get; set; } }", "RPCNET033", "'Owner'")]
     [InlineData("public class X { public Y? Part { get; } } public class Y { public X? Whole { get; } }", "RPCNET033", "Y.Whole")]
-    [InlineData("public class X(int other) { public HashSet<string> A { get; } = new(other, StringComparer.OrdinalIgnoreCase); }", "RPCNET033", "initializers")]
-    [InlineData("public class X { [System.Runtime.Serialization.OnDeserialized] void Done() { } }", "RPCNET033", "'Done'")]
+    [InlineData("public class X(int other) { public HashSet<string> A { get; } = new(other, StringComparer.OrdinalIgnoreCase); }", "RPCNET039", "initializers")]
+    [InlineData("public class X { [System.Runtime.Serialization.OnDeserialized] void Done() { } }", "RPCNET039", "'Done'")]
     [InlineData("public class X : List<int> { public int Total { get; set; } }", "RPCNET033", "X.Total")]
     [InlineData("public class Y { public int A { get; set; } } public class X : Y { public new string? A { get; set; } }", "RPCNET033", "Y.A")]
     [InlineData("public class X { public List<Y> Lines { get; } = []; } public class Y { public X? Order { get; private set; } }", "RPCNET033", "Y.Order")]
-    [InlineData("public class X { public object Tag { get; } = 1; }", "RPCNET033", "X.Tag")]
-    [InlineData("[DerivedTypeShape(typeof(Y))] public record X; public record Y(Action A) : X;", "RPCNET033", "Y.A")]
+    [InlineData("public class X { public object Tag { get; } = 1; }", "RPCNET039", "X.Tag")]
+    [InlineData("[DerivedTypeShape(typeof(Y))] public record X; public record Y(Action A) : X;", "RPCNET039", "Y.A")]
     [InlineData("public class X { [Nerdbank.MessagePack.Key(0)] public int A { get; set; } public int B { get; private set; } }", "RPCNET033", "X.B")]
-    [InlineData("public record X(SortedSet<Y> A); public record Y;", "RPCNET033", "X.A")]
+    [InlineData("public record X(SortedSet<Y> A); public record Y;", "RPCNET039", "X.A")]
     [InlineData("public record X(System.Text.StringBuilder A);", "RPCNET035", "IMarshaler<System.Text.StringBuilder")]
     [InlineData("public record X(Y<int> A); public record Y<T>(Y<List<T>> B);", "RPCNET016", "nested")]
     [InlineData("public class X { [JsonIgnore, PropertyShape] public int A { get; set; } [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? B { get; set; } [JsonIgnore] public int C => A; }", null, null)]
@@ -116,21 +116,25 @@ public sealed class DeclarationTests
 
     [Theory]
     [InlineData(Home.OtherAssembly, "public class X { [NonSerialized] public int A; }", "RPCNET034")]
-    [InlineData(Home.OtherAssembly, "public class X { private string _card; public string Card => _card[^4..]; }", "RPCNET035")]
-    [InlineData(Home.ReferenceAssembly, "public class X { private List<int> _a; public IReadOnlyList<int> A => _a; }", "RPCNET035")]
+    [InlineData(Home.OtherAssembly, "public class X { private string _card; public X(string number) => _card = number; public string Card => _card[^4..]; }", "RPCNET035")]
+    [InlineData(Home.ReferenceAssembly, "public class X { private List<int> _a; public IReadOnlyList<int> A => _a; }", "RPCNET039")]
     [InlineData(Home.ReferenceAssembly, "public struct X { private long _ticks; }", "RPCNET035")]
-    [InlineData(Home.ReferenceAssembly, "public class X; public class Y : X;", "RPCNET030")]
+    [InlineData(Home.ReferenceAssembly, "public class X; public class Y : X;", "RPCNET039")]
     public void Declaration_InAnotherAssembly_IsDiagnosed(Home home, string source, string id) =>
         Assert.Equal(id, Assert.Single(new CompiledMessages(source, ["X"], home).DiagnosticsOf("X")).Id);
 
-    [Fact]
-    public async Task Type_CompletedByAnotherGenerator_IsDiagnosed()
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("[System.Text.Json.Serialization.JsonConverter(typeof(object))]", "global::Id")]
+    public async Task Type_CompletedByAnotherGenerator_IsAnError(string attribute, string? jsonType)
     {
         var source = GeneratorHarness.Compile(GeneratorHarness.Parse(
             AnalyzerHarness.Usings + "[RpcService(\"s\")] public interface IService { Task A(Id id, CancellationToken t); } public partial struct Id;"));
-        var whole = GeneratorHarness.WithGenerated(source).AddSyntaxTrees(GeneratorHarness.Parse("partial struct Id { public int Value { get; } }", "Id.g.cs"));
+        var whole = GeneratorHarness.WithGenerated(source).AddSyntaxTrees(GeneratorHarness.Parse(attribute + "partial struct Id { public int Value { get; } }", "Id.g.cs"));
         var diagnostics = await whole.WithAnalyzers([new ContractAnalyzer()]).GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
-        Assert.Contains("another source generator", Assert.Single(diagnostics).GetMessage(), StringComparison.Ordinal);
+        var error = Assert.Single(diagnostics);
+        Assert.Equal(("RPCNET033", jsonType), (error.Id, error.Properties.GetValueOrDefault("JsonType")));
+        Assert.Contains("another source generator", error.GetMessage(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -15,7 +15,7 @@ public sealed class LibraryDiagnosticTests
         public class Customer { public Card Card { get; set; } public Bank Bank { get; set; } }
         public class Card { [JsonInclude] internal string Token { get; set; } public int Year { get; set; } }
         public class Bank { [JsonInclude] internal string Token { get; set; } public int Code { get; set; } }
-        public class Box<T> { long _id; public T Value { get; set; } }
+        public class Box<T>(long id) { long _id = id; public T Value { get; set; } }
         public class Result<T> { public T Value { get; set; } }
         public class Result : Result<Result> { public int Code { get; set; } }
         public class Batch<T> : Result<T[]> { public int Total { get; set; } }
@@ -24,6 +24,10 @@ public sealed class LibraryDiagnosticTests
         public interface ISource;
         public class Sources : System.Text.Json.Serialization.JsonStringEnumConverter;
         public class Account { [JsonConverter(typeof(Sources))] public ISource Source { get; set; } public Part0 First { get; set; } }
+        public class Wallet { [JsonInclude] internal string Token { get; set; } public Part0 First { get; set; } }
+        public class Reply { public System.Net.Http.Headers.HttpResponseHeaders Headers { get; set; } internal int Retries { get; set; } }
+        public class Address { [JsonIgnore] public Reply Reply { get; set; } public string City { get; set; } }
+        public class User { [JsonIgnore] public string PasswordHash { get; set; } }
         public class Part300;
         """ + string.Concat(Enumerable.Range(0, 300).Select(i => $"public class Part{i} {{ public Part{i + 1} Next {{ get; set; }} }}")))).WithAssemblyName("Library"), new()));
 
@@ -34,9 +38,11 @@ public sealed class LibraryDiagnosticTests
     [InlineData("Box<int> a, Box<string> b", "RPCNET035 a")]
     [InlineData("Box<Mine> a", "RPCNET035 a, RPCNET035 First")]
     [InlineData("Result<string> a, Cached b", "")]
-    [InlineData("Result<int[]> a, Result<long[]> b", "RPCNET030 a")]
+    [InlineData("Result<int[]> a, Result<long[]> b", "RPCNET039 a")]
     [InlineData("Payer a", "RPCNET016 a")]
     [InlineData("Query a", "RPCNET039 a")]
+    [InlineData("Address a", "RPCNET039 a")]
+    [InlineData("User a", "RPCNET034 a")]
     [InlineData("IShape a, List<IShape> b", "RPCNET016 a")]
     public async Task Cause_ReachedInManyWays_IsReportedOnce(string parameters, string expected) => Assert.Equal(
         expected, string.Join(", ",
@@ -48,14 +54,17 @@ public sealed class LibraryDiagnosticTests
         var diagnostic = Assert.Single(await AnalyzeAsync("Customer a"));
         Assert.Equal("global::Customer", diagnostic.Properties["JsonType"]);
         Assert.EndsWith(
-            "1 more such problem. To send 'Customer' as its JSON, add [assembly: RpcJson(typeof(Customer))].", diagnostic.GetMessage());
+            "1 more such problem. To send 'Customer' as its JSON, add [assembly: RpcJson(typeof(Customer))]. "
+            + "If that's intended, add [SuppressMessage(\"RpcNet\", \"RPCNET035\")] here.",
+            diagnostic.GetMessage());
     }
 
     [Theory]
     [InlineData("", "Account", false)]
     [InlineData("#pragma warning disable RPCNET016", "Account", true)]
     [InlineData("", "Part0", true)]
-    public void LargeType_OfAPackage_GetsCodeUnlessItFailsTheBuild(string pragma, string type, bool hasCode)
+    [InlineData("", "Wallet", true)]
+    public void LargeType_OfAPackage_GetsCodeUnlessItCantBeSent(string pragma, string type, bool hasCode)
     {
         var source = GeneratorHarness.Parse(
             $"{AnalyzerHarness.Usings}{pragma}\n[RpcService(\"s\")] public interface IService {{ Task A({type} a); }}");

@@ -1,0 +1,169 @@
+using System.Collections.Immutable;
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Tests.Analysis;
+
+namespace RpcNet.Generators.Tests.Messages;
+
+/// <summary>A loss is an error if it happens, a correct program isn't stopped, and the line that an error names works.</summary>
+[Tier(Tier.CI)]
+public sealed class SureLossTests
+{
+    private const string Usings = """
+        using System.ComponentModel.DataAnnotations;
+        using System.Diagnostics.CodeAnalysis;
+        using System.Runtime.Serialization;
+        using System.Text.Json.Serialization;
+
+        """;
+
+    private const string Contract = "[RpcService(\"s\")] public interface IService { Task A(X x, CancellationToken t); }\n";
+
+    /// <summary>A declaration, and a value that doesn't arrive.</summary>
+    private static readonly (string Source, string Value)[] Lost =
+    [
+        ("public class X { int _percent; public void Grant(int percent) => _percent = percent; public X With(int p) { Grant(p); return this; } }", "new X().With(80)"),
+        ("public class X { public int Id { get; set; } internal int Percent { get; set; } }", "new() { Percent = 80 }"),
+        ("public class X { internal int Percent; }", "new() { Percent = 80 }"),
+        ("public class X { readonly int _percent; public X(int id, int percent = 0) => (Id, _percent) = (id, percent); public int Id { get; } }", "new(1, 80)"),
+        ("public class X { int _percent; public static X Of(int percent) => new() { _percent = percent }; }", "X.Of(80)"),
+        ("public class X { int _count; public X Next() { _count++; return this; } }", "new X().Next()"),
+        ("public class X { readonly List<int> _all = []; public X Add(int a) { _all.Add(a); return this; } }", "new X().Add(1)"),
+        ("public readonly struct X(int days, int nanos) { public long Get() => days + nanos; }", "new(20000, 1)"),
+        ("public class X { readonly string _key; public X() { } public X(string name) { Name = name; _key = name.ToUpper(); } public string Name { get; set; } }", "new(\"a\")"),
+        ("public class X : List<int> { public int Total { get; set; } }", "new() { Total = 80 }"),
+        ("public record X(int Amount); public record X1(int Amount, string Reason) : X(Amount);", "new X1(1, \"r\")"),
+        ("public record X(int Amount); public record X1(int Amount) : X(Amount);", "new X1(1)"),
+    ];
+
+    /// <summary>A declaration with a field that doesn't travel, and a value that arrives all the same.</summary>
+    private static readonly (string Source, string Value)[] Kept =
+    [
+        ("public class X { readonly int _max = 5; public int A { get; set; } public bool IsFull() => A >= _max; }", "new() { A = 1 }"),
+        ("public class X { readonly string _key; public X(string name) { Name = name; _key = name.ToUpper(); } public string Name { get; } }", "new(\"a\")"),
+        ("public class X { string _text; public int A { get; init; } public override string ToString() => _text ??= A.ToString(); }", "new() { A = 1 }"),
+        ("public record X(int A) { int? _twice; public int Twice => _twice ??= A * 2; public void Reset() => _twice = null; }", "new(1)"),
+        ("public class X { int _length; public string A { get; set { field = value; _length = value.Length; } } = \"\"; }", "new() { A = \"a\" }"),
+        ("public class X { readonly Dictionary<int, int> _known = []; public int Square(int a) => _known[a] = a * a; }", "new()"),
+        ("public sealed class X : IDisposable { bool _isDisposed; public void Dispose() => _isDisposed = true; }", "new()"),
+        ("public class X : Collection<int> { int _sum; protected override void InsertItem(int i, int a) { base.InsertItem(i, a); _sum += a; } }", "[1, 2]"),
+        ("public class X { public static readonly X Empty = new(0); X(int a) => A = a; public int A { get; } public static X Of(int a) => new(a); }", "X.Of(1)"),
+        ("public class X { public object Gate { get; } = 1; }", "new()"),
+        ("public class X { public int A { get; set; } } public class X1 : X { public X1() => A = 1; }", "new()"),
+    ];
+
+    [Theory]
+    [InlineData(Home.Source)]
+    [InlineData(Home.OtherAssembly)]
+    [TierData(Tier.Nightly, Home.OptimizedAssembly)]
+    public void Declaration_Sent_IsAnErrorIfItsValueIsLost(Home home)
+    {
+        // Another assembly counts as a package here, whose derived classes and internal members the application may never use.
+        var lost = Lost.Where(c => home == Home.Source || !Regex.IsMatch(c.Source, "X1|internal")).ToList();
+        var cases = lost.Concat(Kept).Select((c, i) => (c.Source, c.Value, Name: $"C{i}_", IsLost: i < lost.Count)).ToList();
+        var source = string.Concat(cases.Select(c => Regex.Replace(
+            $"{c.Source} public static class X0 {{ public static X Make() => {c.Value}; }}\n", @"\bX(?=\d?\b)", c.Name)));
+        var compiled = new CompiledMessages(source, cases.Select(c => c.Name), home);
+        Assert.All(cases, c =>
+        {
+            Assert.Equal(c.IsLost, compiled.DiagnosticsOf(c.Name).Exists(static d => d.Severity == DiagnosticSeverity.Error));
+            var failure = Record.Exception(() => compiled.WithValue(c.Name + "0", CompiledMessages.AssertArrives<object>));
+            Assert.Equal(c.IsLost, failure is Xunit.Sdk.EqualException);
+        });
+    }
+
+    /// <summary>The line replaces the $ in the source.</summary>
+    [Theory]
+    [InlineData("RPCNET034", "public class X { [JsonIgnore] $ public string? PasswordHash { get; set; } }", "[IgnoreDataMember]")]
+    [InlineData("RPCNET034", "public class X { [JsonIgnore] $ public long RowVersion { get; set; } }", "[PropertyShape]")]
+    [InlineData("RPCNET034", "public record X(int Id, [property: JsonIgnore] $ string Hash);", "[property: IgnoreDataMember]")]
+    [InlineData("RPCNET034", "public record X(int Id, [property: JsonIgnore] $ string Hash);", "[property: PropertyShape]")]
+    [InlineData("RPCNET034", "public class Y { [JsonIgnore] $ public virtual int A { get; set; } } public class X : Y { public override int A { get; set; } }", "[PropertyShape]")]
+    [InlineData("RPCNET034", "public interface IY { [JsonIgnore] int A { get; } } public class X : IY { $ public int A { get; set; } }", "[IgnoreDataMember]")]
+    [InlineData("RPCNET033", "public class X { $ int _percent; public void Grant(int percent) => _percent = percent; }", "[PropertyShape]")]
+    [InlineData("RPCNET033", "public class X { public List<Y> Lines { get; } = []; } public class Y { $ public X? Order { get; private set; } }", "[IgnoreDataMember]")]
+    [InlineData("RPCNET030", "$ public record X(int Amount); public record Refund(int Amount) : X(Amount);", "[DerivedTypeShape(typeof(Refund))]")]
+    [InlineData("RPCNET030", "[JsonDerivedType(typeof(Y), 1)] $ public abstract class X; public class Y : X; public class Z : X;", "[JsonDerivedType(typeof(Z))]")]
+    [InlineData("RPCNET030", "[KnownType(typeof(Y))] $ public class X; public class Y : X; public class Z : X;", "[KnownType(typeof(Z))]")]
+    [InlineData("RPCNET035", "public record X($ System.Text.StringBuilder Text);", "[SuppressMessage(\"RpcNet\", \"RPCNET035\")]")]
+    [InlineData("RPCNET043", "public class X; [RpcError<E>] $ [RpcService(\"e\")] public interface IE { Task A(CancellationToken t); } public class E : Exception; public class F : E { public int A { get; set; } }", "[RpcError<F>]")]
+    [InlineData("RPCNET044", "public class X; class S : IService { public Task A([Required] $ X x, CancellationToken t) => null!; }", "[SuppressMessage(\"RpcNet\", \"RPCNET044\")]")]
+    public async Task Error_WithTheLineThatItNames_IsGone(string id, string source, string line)
+    {
+        var error = Assert.Single(await AnalyzeAsync(Contract + source.Replace("$", "")));
+        Assert.Equal((id, DiagnosticSeverity.Error), (error.Id, error.Severity));
+        Assert.Contains(line, error.GetMessage(), StringComparison.Ordinal);
+        Assert.Empty(await AnalyzeAsync(Contract + source.Replace("$", line)));
+    }
+
+    [Theory]
+    [InlineData(Home.Source)]
+    [InlineData(Home.OtherAssembly)]
+    public void RecordParameter_LeftOut_IsNotSent(Home home)
+    {
+        const string Source = """
+            public record X(int Id, [property: JsonIgnore, IgnoreDataMember] string Hash);
+            public static class X0 { public static X Make() => new(7, "secret"); }
+            """;
+        var compiled = new CompiledMessages(Usings + Source, ["X"], home);
+        Assert.Empty(compiled.DiagnosticsOf("X"));
+        compiled.WithValue("X0", AssertOnlyIdArrives<object>);
+    }
+
+    [Theory]
+    [InlineData("public class X { [System.Xml.Serialization.XmlIgnore] public bool ASpecified { get; set; } }", "")]
+    [InlineData("public class X { public List<Y> Lines { get; } = []; } public class Y { [JsonIgnore] public X? Order { get; private set; } }", "RPCNET039")]
+    [InlineData("public record X(Y A, Z B); public record Y(int Id); public record Z(int Id, string Text) : Y(Id);", "RPCNET039")]
+    [InlineData("public class X; public class Y : X { [IgnoreDataMember] public bool IsSelected { get; set; } }", "RPCNET039")]
+    [InlineData("public class X; [RpcService(\"t\")] public interface IT { Task A([Range(1, 9)] int a); } class S : IT { public Task A([Range(1, 9, ErrorMessage = \"m\")] int a) => null!; }", "")]
+    [InlineData("public class X; [RpcService(\"t\"), RpcError<IOException>] public interface IT { Task A(); } class S : IT { [RpcError<IOException>] public Task A() => null!; }", "")]
+    [InlineData("public class X; class S : IService { public Task A([DataType(DataType.Text)] X x, CancellationToken t) => null!; }", "")]
+    [InlineData("public class X; class ApiControllerAttribute : Attribute; [ApiController] class S : IService { public Task A([Required] X x, CancellationToken t) => null!; }", "RPCNET044")]
+    [InlineData("public class X; [RpcService(\"t\"), RpcError<E>] public interface IT { Task A(); } class E : Exception { string? _text; public override string ToString() => _text ??= Message; }", "RPCNET039")]
+    [InlineData("public class X; [RpcService(\"t\"), RpcError<ArgumentException>] public interface IT { Task A(); } class E : ArgumentException { public int A { get; set; } }", "RPCNET039")]
+    public async Task CorrectProgram_Analyzed_HasAtMostAWarning(string source, string id)
+    {
+        var diagnostics = (await AnalyzeAsync(Contract + source)).RemoveAll(static d => d.Id == "RPCNET001");
+        Assert.Equal(id, string.Join(",", diagnostics.Select(static d => d.Id)));
+        Assert.All(diagnostics, static d => Assert.Equal(DiagnosticSeverity.Warning, d.Severity));
+    }
+
+    [Theory]
+    [InlineData("class E(int percent) : Exception { public int Get() => percent; }", "RPCNET042")]
+    [InlineData("class E : Exception { internal int Percent { get; set; } }", "RPCNET042")]
+    [InlineData("class E : Exception; class B { public Task A([Range(1, 99)] int a) => null!; } class S : B, IT;", "RPCNET044")]
+    [InlineData("class E : Exception; class S : IT { Task IT.A([Range(1, 99)] int a) => null!; }", "RPCNET044")]
+    public async Task ErrorOrRule_ThatHasNoEffect_IsAnError(string source, string id)
+    {
+        var diagnostics = await AnalyzeAsync("[RpcService(\"t\"), RpcError<E>] public interface IT { Task A(int a); }" + source);
+        Assert.Equal(id, Assert.Single(diagnostics, static d => d.Severity == DiagnosticSeverity.Error).Id);
+    }
+
+    [Theory]
+    [InlineData("#pragma warning disable RPCNET033\n")]
+    [InlineData("[SuppressMessage(\"RpcNet\", \"RPCNET033\")]")]
+    public async Task Rule_Suppressed_ReportsNeitherLossNorSuspicion(string suppression)
+    {
+        const string Source = "public class X { internal int Percent; readonly int _max = 5; }";
+        Assert.Equal(["RPCNET033", "RPCNET039"], (await AnalyzeAsync(Contract + Source)).Select(static d => d.Id));
+        Assert.Empty(await AnalyzeAsync(Contract + suppression + Source));
+    }
+
+    [Fact]
+    public async Task Contract_InAGeneratedFile_IsChecked()
+    {
+        var source = $"// <auto-generated/>\n{AnalyzerHarness.Usings}{Usings}{Contract} public record X([property: JsonIgnore] int Pin);";
+        var diagnostics = await AnalyzerHarness.AnalyzeAsync(GeneratorHarness.Compile(GeneratorHarness.Parse(source)));
+        Assert.Equal("RPCNET034", Assert.Single(diagnostics).Id);
+    }
+
+    /// <summary>The harness would treat warnings as errors.</summary>
+    private static Task<ImmutableArray<Diagnostic>> AnalyzeAsync(string source)
+    {
+        var compilation = GeneratorHarness.Compile(GeneratorHarness.Parse(AnalyzerHarness.Usings + Usings + source));
+        return AnalyzerHarness.AnalyzeAsync(compilation.WithOptions(compilation.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Default)));
+    }
+
+    private static void AssertOnlyIdArrives<T>(T value) => Assert.All(CompiledMessages.Serializers, serializer => Assert.Equal(
+        "X { Id = 7, Hash =  }", CompiledMessages.Read<T>(serializer, CompiledMessages.Write(serializer, value))!.ToString()));
+}
