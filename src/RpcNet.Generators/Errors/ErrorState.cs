@@ -115,7 +115,8 @@ internal sealed class ErrorState
         if (member.Type.IsRefLikeType || member.Type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer
             || !_compilation.IsSymbolAccessibleWithin(member.Type, _compilation.Assembly))
         {
-            Losses.Add((DeclaredName(member.Symbol), "generated code can't use its type", () => member.Symbol is not IFieldSymbol field || IsState(field)));
+            var reason = "generated code can't use its type";
+            Losses.Add((DeclaredName(member.Symbol), reason, () => member.Symbol is not IFieldSymbol field || IsState(field)));
         }
         else if (Members.Find(m => m.Name == member.Name) is not { } other)
         {
@@ -158,9 +159,10 @@ internal sealed class ErrorState
         var readers = all.Where(m => !IsOwn(m) && !IsIgnored(m) && !ArgumentTypes.IsOfTheFramework(m.ContainingType) && Members.All(known => known.Name != m.Name)
             && m is IPropertySymbol { Name: Message }
                 or IMethodSymbol { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, ReturnsVoid: false, IsOverride: false });
+        var reason = $"it may depend on the constructor parameter '{parameter.Name}', which matches no property";
         foreach (var reader in readers)
         {
-            Losses.Add((reader.Name, $"it may depend on the constructor parameter '{parameter.Name}', which matches no property", static () => false));
+            Losses.Add((reader.Name, reason, static () => false));
         }
     }
 

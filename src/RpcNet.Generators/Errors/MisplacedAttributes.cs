@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
@@ -63,7 +64,7 @@ internal static class MisplacedAttributes
         var arguments = attribute.ConstructorArguments.Concat(attribute.NamedArguments
             .Where(static n => !n.Key.StartsWith("ErrorMessage", StringComparison.Ordinal))
             .OrderBy(static n => n.Key, StringComparer.Ordinal).Select(static n => n.Value));
-        var shown = ErrorParser.IsDeclaration(attribute) ? [] : arguments.Select(Microsoft.CodeAnalysis.CSharp.TypedConstantExtensions.ToCSharpString);
+        var shown = ErrorParser.IsDeclaration(attribute) ? [] : arguments.Select(static a => a.ToCSharpString());
         return $"{attribute.AttributeClass}({string.Join(", ", shown)})";
     }
 

@@ -90,11 +90,12 @@ internal sealed class MessageModel
             {
                 type.Members.Remove(member);
 
-                // Any code can change the content of a list or an entity. Any other member may be a constant.
+                // A member may be a constant, unless it has a setter, or holds a list or an entity that any code can change.
                 var loss = MessageLoss.OfMember(member.Symbol, obstacle);
-                var hasContent = Storage.TypeOf(member.Symbol) is var held && (CollectionForm.Of(held) is { IsMutable: true }
-                    || (held.IsReferenceType && member.Type.Members.Count > 0));
-                type.Losses.Add(hasContent ? loss : loss.IfState(type, member.Fields));
+                var held = Storage.TypeOf(member.Symbol);
+                var canChange = member.Symbol is IPropertySymbol { SetMethod: not null } || CollectionForm.Of(held) is { IsMutable: true }
+                    || (held.IsReferenceType && member.Type.Members.Count > 0);
+                type.Losses.Add(canChange ? loss : loss.IfState(type, member.Fields));
             }
         }
     }

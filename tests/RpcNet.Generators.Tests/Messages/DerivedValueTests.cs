@@ -51,7 +51,7 @@ public sealed class DerivedValueTests
     {
         Load("Base", "public class Animal;");
         Load("Derived", Dog);
-        Assert.Contains("[DerivedTypeShape(typeof(Dog))]", Assert.Single(await AnalyzerHarness.AnalyzeAsync(Compile(Contract))).GetMessage());
+        Assert.StartsWith("'Dog' may not arrive", Assert.Single(await AnalyzerHarness.AnalyzeAsync(Compile(Contract))).GetMessage());
     }
 
     private Type Proxy()

@@ -28,6 +28,7 @@ public sealed class LibraryDiagnosticTests
         public class Reply { public System.Net.Http.Headers.HttpResponseHeaders Headers { get; set; } internal int Retries { get; set; } }
         public class Address { [JsonIgnore] public Reply Reply { get; set; } public string City { get; set; } }
         public class User { [JsonIgnore] public string PasswordHash { get; set; } }
+        public class Letter { public System.Text.StringBuilder Body { get; internal set; } }
         public class Part300;
         """ + string.Concat(Enumerable.Range(0, 300).Select(i => $"public class Part{i} {{ public Part{i + 1} Next {{ get; set; }} }}")))).WithAssemblyName("Library"), new()));
 
@@ -43,6 +44,7 @@ public sealed class LibraryDiagnosticTests
     [InlineData("Query a", "RPCNET039 a")]
     [InlineData("Address a", "RPCNET039 a")]
     [InlineData("User a", "RPCNET034 a")]
+    [InlineData("Letter a", "RPCNET033 a")]
     [InlineData("IShape a, List<IShape> b", "RPCNET016 a")]
     public async Task Cause_ReachedInManyWays_IsReportedOnce(string parameters, string expected) => Assert.Equal(
         expected, string.Join(", ",
