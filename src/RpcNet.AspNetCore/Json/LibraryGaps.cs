@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Numerics;
-using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -26,7 +25,7 @@ internal sealed class LibraryGaps : JsonConverterFactory
         }
         else if (type.Kind == JsonTypeInfoKind.Enumerable)
         {
-            var find = typeof(LibraryGaps).GetMethod(nameof(FindRepair), BindingFlags.Static | BindingFlags.NonPublic)!;
+            var find = typeof(LibraryGaps).GetMethod(nameof(FindRepair))!;
             type.OnDeserialized += (Action<object>?)find.MakeGenericMethod(type.ElementType!).Invoke(null, [type.Type]);
         }
     }
@@ -40,7 +39,7 @@ internal sealed class LibraryGaps : JsonConverterFactory
                 static text => BigInteger.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture),
                 static number => number.ToString(CultureInfo.InvariantCulture));
 
-    private static Action<object>? FindRepair<T>(Type type)
+    public static Action<object>? FindRepair<T>(Type type)
     {
         var isStack = type.IsAssignableTo(typeof(Stack<T>)) || type.IsAssignableTo(typeof(ConcurrentStack<T>))
             || type.IsAssignableTo(typeof(IImmutableStack<T>));

@@ -13,6 +13,8 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
     private readonly bool _isOpen = MessageRegistry.FindAs<IProtobufCodec>(shape.Type) is not null
         || shape.Type.Namespace?.Split('.')[0] == "System";
 
+    private bool? _takesOthers;
+
     public Type Type => shape.Type;
 
     public bool CanSet(IPropertyShape property) => CanSet(property.Name);
@@ -24,8 +26,8 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
     /// <returns>Null if the member needs no such value.</returns>
     public Func<byte[]?>? FindInitialValue(IPropertyShape property)
     {
-        var takesOthers = shape.Constructor?.Parameters.Any(p => !CanSet(p.Name)) == true;
-        if (CanSet(property) || !takesOthers || !_settable.HasEmptyConstructor
+        _takesOthers ??= shape.Constructor?.Parameters.Any(p => !CanSet(p.Name)) == true;
+        if (!_takesOthers.Value || !_settable.HasEmptyConstructor || CanSet(property)
             || FormBuilder.FindDeclaration(Type, property.Name) is not { } member)
         {
             return null;

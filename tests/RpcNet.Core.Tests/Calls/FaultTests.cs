@@ -24,7 +24,7 @@ public sealed class FaultTests
     {
         await using var fixture = await RpcFixture.StartAsync();
         var fault = await Eventually.Fault(
-            fixture.Client.FailAsync((int)RpcStatusCode.DataLoss, new string('ü', 7000), new byte[3000]));
+            fixture.Client.FailAsync((int)RpcStatusCode.DataLoss, new string('ü', 7000), new byte[9000]));
         Assert.Equal(RpcStatusCode.DataLoss, fault.Status);
         Assert.StartsWith("üüü", fault.Message);
         Assert.Contains("omitted", fault.Message);
