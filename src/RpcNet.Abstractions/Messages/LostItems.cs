@@ -10,7 +10,7 @@ namespace RpcNet.Messages;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LostItems
 {
-    private const string Advice = "Declare a list, or name the sender's comparer with [UseComparer]";
+    private const string Advice = "Send distinct items, or declare a list";
 
     /// <summary>Checks a collection that has been made from the items of a message.</summary>
     /// <exception cref="InvalidDataException">It has fewer items than the message.</exception>

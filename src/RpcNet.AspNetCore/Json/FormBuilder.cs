@@ -238,6 +238,9 @@ internal sealed class FormBuilder(ILogger logger)
         [
             .. ListCases(shape, name: null, prefix: []).Select(found => Build(found.Type, annotations: null) is ObjectForm members
                 ? new UnionForm.Case(names[found.Type.Type].FirstOrDefault() ?? found.Name, found.Prefix, members, members)
+                {
+                    IsRead = SettableMembers.CanChoose(shape.Type, found.Type.Type),
+                }
                 : throw new NotSupportedException(
                     $"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own")),
         ];
@@ -256,8 +259,9 @@ internal sealed class FormBuilder(ILogger logger)
         var form = Remember(shape, new ObjectForm { Type = shape.Type });
         form.Protobuf = MessageRegistry.FindAs<IProtobufCodec>(shape.Type)?.Fields;
         var input = new ObjectInput(shape, logger);
-        form.Members = new MemberIndex(
-            [.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
+        var members = SchemaBuilder.ListMembers(shape).ToList();
+        form.Members = new MemberIndex([.. members.Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
+        form.Complete = input.FindCompletion(form.Members.All, [.. members.Select(static m => m.Property.PropertyType)]);
         return form;
     }
 
@@ -287,7 +291,6 @@ internal sealed class FormBuilder(ILogger logger)
             IsRead = isRead,
             IsWritten = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting),
             Substitute = isRequired && mayBeMissing ? CreateEmpty(property.PropertyType, isNotNull, open: []) ?? Nil : null,
-            CreateSubstitute = input.FindInitialValue(property),
             OnIgnored = isRead || isHidden ? null : input.CreateNotice(property),
             Omitted = ignore == JsonIgnoreCondition.WhenWritingNull ? Nil
                 : ignore == JsonIgnoreCondition.WhenWritingDefault ? CreateEmpty(property.PropertyType, isNotNull: false, open: [])

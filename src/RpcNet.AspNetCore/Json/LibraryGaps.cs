@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Numerics;
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -13,6 +14,7 @@ namespace RpcNet.AspNetCore.Json;
 
 /// <summary>The types that System.Text.Json silently changes. It reverses a stack, and reads some structs as zero.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = "Only MapRpcService leads here, and it warns.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only MapRpcService leads here, and it warns.")]
 [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Only MapRpcService leads here, and it warns.")]
 internal sealed class LibraryGaps : JsonConverterFactory
 {
@@ -28,6 +30,22 @@ internal sealed class LibraryGaps : JsonConverterFactory
             var find = typeof(LibraryGaps).GetMethod(nameof(FindRepair))!;
             type.OnDeserialized += (Action<object>?)find.MakeGenericMethod(type.ElementType!).Invoke(null, [type.Type]);
         }
+    }
+
+    /// <summary>
+    /// System.Text.Json creates a struct without its constructor, so a read-only member would stay zero. The receiver calls that
+    /// constructor with the value that's stored here.
+    /// </summary>
+    public static void RestoreArgument(Type owner, JsonPropertyInfo property)
+    {
+        if (property is not { Set: null, AssociatedParameter: null, Get: not null, AttributeProvider: MemberInfo member }
+            || !new SettableMembers(owner).Contains(member: null, member.Name))
+        {
+            return;
+        }
+
+        var storage = member as FieldInfo ?? owner.GetField($"<{member.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
+        property.Set = storage is null ? (_, _) => throw new JsonException($"{owner.Name} needs [JsonConstructor].") : storage.SetValue;
     }
 
     public override bool CanConvert(Type typeToConvert) => typeToConvert == typeof(BigInteger) || typeToConvert == typeof(Rune);

@@ -127,6 +127,10 @@ internal static class LibraryOptions
             {
                 type.Properties.Remove(property);
             }
+            else if (type.Type.IsValueType)
+            {
+                LibraryGaps.RestoreArgument(type.Type, property);
+            }
         }
     }
 

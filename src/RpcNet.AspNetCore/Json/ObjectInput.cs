@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using PolyType;
 using PolyType.Abstractions;
+using RpcNet.JsonForms;
 using RpcNet.Messages;
 
 namespace RpcNet.AspNetCore.Json;
@@ -13,36 +15,38 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
     private readonly bool _isOpen = MessageRegistry.FindAs<IProtobufCodec>(shape.Type) is not null
         || shape.Type.Namespace?.Split('.')[0] == "System";
 
-    private bool? _takesOthers;
-
     public Type Type => shape.Type;
+
+    /// <summary>The members that RpcNet passes to a constructor, by their names in C#.</summary>
+    private IEnumerable<string> OwnParameters => (shape.Constructor?.Parameters ?? [])
+        .Where(static p => p.Kind == ParameterKind.MethodParameter)
+        .Select(p => FormBuilder.FindDeclaration(Type, p.Name)?.Name ?? p.Name);
 
     public bool CanSet(IPropertyShape property) => CanSet(property.Name);
 
-    /// <summary>
-    /// RpcNet may call a constructor that takes members which the caller can't set. They get the values that the empty constructor
-    /// gives them, as in System.Text.Json.
-    /// </summary>
-    /// <returns>Null if the member needs no such value.</returns>
-    public Func<byte[]?>? FindInitialValue(IPropertyShape property)
+    /// <summary>Returns what must happen before RpcNet creates the object with its own choice of constructor; usually nothing.</summary>
+    /// <param name="members">The members of the object's form.</param>
+    /// <param name="types">Their types.</param>
+    public ObjectForm.Completion? FindCompletion(JsonMember[] members, ITypeShape[] types)
     {
-        _takesOthers ??= shape.Constructor?.Parameters.Any(p => !CanSet(p.Name)) == true;
-        if (!_takesOthers.Value || !_settable.HasEmptyConstructor || CanSet(property)
-            || FormBuilder.FindDeclaration(Type, property.Name) is not { } member)
+        if (_isOpen || Array.TrueForAll(members, static m => m.OnIgnored is null))
         {
             return null;
         }
 
-        var scope = MessageScope.Current;
-        return () =>
+        if (_settable.Constructor is not { } constructor)
         {
-            using var entered = MessageScope.Enter(scope);
-            return _settable.ReadInitialValue(member) is { } value ? (byte[]?)property.PropertyType.Invoke(new Serializer(), value) : null;
-        };
+            var isPlainStruct = Type.IsValueType && !OwnParameters.Any();
+            var refusal = $"{Type.Name} has members that can't be set, and no constructor for JSON. It needs [JsonConstructor].";
+            return isPlainStruct ? null : (_, position, payload) => throw payload.Error(position, refusal);
+        }
+
+        var names = constructor.GetParameters().Select(static p => p.Name!).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return names.SetEquals(OwnParameters) ? null : new JsonConstruction(constructor, members, types).Complete;
     }
 
-    /// <inheritdoc cref="JsonForms.JsonMember.OnIgnored"/>
-    public Func<string?> CreateNotice(IPropertyShape property)
+    /// <inheritdoc cref="JsonMember.OnIgnored"/>
+    public Action CreateNotice(IPropertyShape property)
     {
         var hasLogged = false;
         return () =>
@@ -51,8 +55,6 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
             {
                 LogIgnored(logger, Type.Name, property.Name);
             }
-
-            return _settable.HasConstructor ? null : "The value can't be set, because its type has no constructor for JSON.";
         };
     }
 
@@ -68,9 +70,4 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
         "An HTTP request has a value for {Type}.{Member}, which HTTP callers can't set. To accept it, add [JsonInclude], [JsonConstructor] "
         + "or [JsonObjectCreationHandling(Populate)]. To ignore it silently, add [JsonIgnore(Condition = WhenReading)]")]
     private static partial void LogIgnored(ILogger logger, string type, string member);
-
-    private sealed class Serializer : ITypeShapeFunc
-    {
-        public object? Invoke<T>(PolyType.ITypeShape<T> typeShape, object? state = null) => FormBuilder.Serialize((T)state!);
-    }
 }

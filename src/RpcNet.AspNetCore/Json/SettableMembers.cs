@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using PolyType;
 
@@ -10,22 +11,25 @@ namespace RpcNet.AspNetCore.Json;
 /// object, but applications rely on a private setter to keep strangers from choosing a role or a price.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only MapRpcService leads here, and it warns.")]
-[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = "Only MapRpcService leads here, and it warns.")]
 internal sealed class SettableMembers(Type type)
 {
-    private readonly ConstructorInfo? _constructor = FindConstructor(type);
+    /// <summary>The constructor that System.Text.Json calls; null if it finds none.</summary>
+    public ConstructorInfo? Constructor { get; } = FindConstructor(type);
 
-    /// <summary>Whether System.Text.Json can create the type. If it can't, it fails instead of ignoring members.</summary>
-    public bool HasConstructor => _constructor is not null;
-
-    /// <summary>Whether the type's defaults come from a constructor that needs no values.</summary>
-    public bool HasEmptyConstructor => _constructor?.GetParameters() is [];
+    /// <summary>Whether a caller can choose a derived type. Without a discriminator, System.Text.Json only writes the type.</summary>
+    public static bool CanChoose(Type baseType, Type derived)
+    {
+        var isListedForCalls = baseType.IsDefined(typeof(DerivedTypeShapeAttribute), inherit: false)
+            || baseType.IsDefined(typeof(KnownTypeAttribute), inherit: false);
+        return baseType.IsAbstract || isListedForCalls || !baseType.GetCustomAttributes<JsonDerivedTypeAttribute>()
+            .Any(listed => listed.DerivedType == derived && listed.TypeDiscriminator is null);
+    }
 
     /// <param name="member">The property or field; null if it's unknown.</param>
     /// <param name="name">The member's name in C#.</param>
     public bool Contains(MemberInfo? member, string name)
     {
-        if (_constructor?.GetParameters().Any(p => name.Equals(p.Name, StringComparison.OrdinalIgnoreCase)) == true)
+        if (Constructor?.GetParameters().Any(p => name.Equals(p.Name, StringComparison.OrdinalIgnoreCase)) == true)
         {
             return true;
         }
@@ -38,13 +42,6 @@ internal sealed class SettableMembers(Type type)
             FieldInfo field => (field.IsPublic || isIncluded) && (!field.IsInitOnly || IsPopulated(field, field.FieldType)),
             _ => false,
         };
-    }
-
-    /// <summary>Returns what a member of a new object holds. That can differ for each object, as an id does.</summary>
-    public object? ReadInitialValue(MemberInfo member)
-    {
-        var created = _constructor!.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, parameters: null, culture: null);
-        return member is PropertyInfo property ? property.GetValue(created) : ((FieldInfo)member).GetValue(created);
     }
 
     /// <remarks>

@@ -25,11 +25,8 @@ internal record JsonMember(string Name, object Wire, JsonForm? Form)
     /// <summary>The MessagePack that stands for it if the JSON doesn't; null to leave it out.</summary>
     public byte[]? Substitute { get; init; }
 
-    /// <summary>Replaces <see cref="Substitute"/> where each object has its own value, unless it returns null.</summary>
-    public Func<byte[]?>? CreateSubstitute { get; init; }
-
-    /// <summary>Runs when the JSON has the member although callers can't give it. Returns why the JSON is refused, or null.</summary>
-    public Func<string?>? OnIgnored { get; init; }
+    /// <summary>Runs when the JSON has the member although callers can't give it.</summary>
+    public Action? OnIgnored { get; init; }
 
     /// <summary>The MessagePack of the value that responses leave out; null for none.</summary>
     public byte[]? Omitted { get; init; }

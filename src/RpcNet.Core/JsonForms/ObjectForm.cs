@@ -9,6 +9,15 @@ internal sealed class ObjectForm : JsonForm
 {
     private const int MaxOnStack = 128;
 
+    /// <summary>Adds values to the buffer, and changes where members are.</summary>
+    /// <param name="values">Where each member's value is; empty if the JSON hasn't given it.</param>
+    /// <param name="position">The object's place in the JSON.</param>
+    /// <param name="payload">The conversion.</param>
+    public delegate void Completion(scoped Span<Range> values, long position, PayloadWriter payload);
+
+    /// <summary>Runs when an object's JSON has been read; null for most types.</summary>
+    public Completion? Complete { get; set; }
+
     public MemberIndex Members { get; set; } = null!;
 
     /// <summary>Whether the members are arguments. On the wire, one is the value itself, and several are an array.</summary>
@@ -42,11 +51,7 @@ internal sealed class ObjectForm : JsonForm
             json.Read();
             if (index < 0 || !members[index].IsRead)
             {
-                if (index >= 0 && members[index].OnIgnored?.Invoke() is { } refusal)
-                {
-                    throw payload.Error(json.TokenStartIndex, refusal, $".{members[index].Name}");
-                }
-
+                members.ElementAtOrDefault(index)?.OnIgnored?.Invoke();
                 json.Skip();
                 continue;
             }
@@ -70,6 +75,7 @@ internal sealed class ObjectForm : JsonForm
             throw payload.Error(position, payload.Dialect.UnknownName(unknown, Members.Names));
         }
 
+        Complete?.Invoke(values, position, payload);
         Arrange(values, start, position, payload);
     }
 
@@ -95,12 +101,11 @@ internal sealed class ObjectForm : JsonForm
             {
                 var member = members[i];
                 var first = payload.Buffer.Count;
-                var substitute = member.IsRequired
+                payload.Buffer.Write(member.IsRequired
                     ? throw payload.Error(position, payload.Dialect.Missing(member.Expected), $".{member.Name}")
-                    : member.CreateSubstitute?.Invoke() ?? member.Substitute;
-                payload.Buffer.Write(substitute);
-                values[i] = substitute is null ? default : first..payload.Buffer.Count;
-                count -= substitute is null ? 1 : 0;
+                    : member.Substitute);
+                values[i] = member.Substitute is null ? default : first..payload.Buffer.Count;
+                count -= member.Substitute is null ? 1 : 0;
             }
         }
 

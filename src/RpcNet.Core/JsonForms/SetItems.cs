@@ -21,11 +21,10 @@ internal sealed class SetItems : ITypeShapeFunc
         var type = (Type)state!;
         var isSet = type.IsAssignableTo(typeof(ISet<T>)) || type.IsAssignableTo(typeof(IReadOnlySet<T>))
             || type.IsAssignableTo(typeof(IImmutableSet<T>));
-        var isSorted = type.IsAssignableTo(typeof(SortedSet<T>)) || type == typeof(ImmutableSortedSet<T>);
 
         // A form is built in the scope of its contract, and used outside it.
         var scope = MessageScope.Current;
-        return isSet ? new Func<ReadOnlyMemory<byte>, bool>(item => isSorted || EqualsItsCopy<T>(item, scope)) : null;
+        return isSet ? new Func<ReadOnlyMemory<byte>, bool>(item => EqualsItsCopy<T>(item, scope)) : null;
     }
 
     /// <summary>Instances of a class without Equals are different items.</summary>

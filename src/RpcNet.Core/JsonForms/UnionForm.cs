@@ -25,7 +25,7 @@ internal sealed class UnionForm(string discriminator) : JsonForm
     public override void Read(ref Utf8JsonReader json, PayloadWriter payload)
     {
         payload.Require(json, JsonTokenType.StartObject, Expected);
-        var found = FindCase(json, payload, out var hasNamesake)
+        var found = (FindCase(json, payload, out var hasNamesake) is { IsRead: true } named ? named : null)
             ?? Array.Find(Cases, static c => c.Name is null)
             ?? throw payload.Error(json.TokenStartIndex, payload.Dialect.MissingType(Names), $".{discriminator}");
         payload.Buffer.Write(found.Prefix);
@@ -152,5 +152,8 @@ internal sealed class UnionForm(string discriminator) : JsonForm
     internal sealed record Case(object? Mark, byte[] Prefix, JsonForm Form, ObjectForm? Members)
     {
         public string? Name { get; } = Mark is null ? null : Format(Mark);
+
+        /// <summary>Whether callers can choose it. Otherwise they get the base type.</summary>
+        public bool IsRead { get; init; } = true;
     }
 }

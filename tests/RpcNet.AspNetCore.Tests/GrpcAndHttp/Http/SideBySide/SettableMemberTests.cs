@@ -8,7 +8,7 @@ namespace AspNetCore.Tests.GrpcAndHttp.Http.SideBySide;
 public sealed class SettableMemberTests(SettableMemberTests.Fixture doors) : IClassFixture<SettableMemberTests.Fixture>
 {
     private const string Json = """
-        {"name":"Eve","role":"admin","credit":900,"groups":["root"],"notes":["n"],"level":9,"secret":"s","home":{"name":"h","role":"admin"}}
+        {"$type":"AdminAccount","name":"Eve","role":"admin","credit":900,"groups":["root"],"notes":["n"],"level":9,"secret":"s","home":{"name":"h","role":"admin"}}
         """;
 
     public static TheoryData<string, Type> Types => new()
@@ -19,6 +19,7 @@ public sealed class SettableMemberTests(SettableMemberTests.Fixture doors) : ICl
         { "Overloaded", typeof(OverloadedAccount) },
         { "Marked", typeof(MarkedAccount) },
         { "Extended", typeof(ExtendedAccount) },
+        { "Derived", typeof(UserAccount) },
     };
 
     [Theory]
@@ -35,14 +36,18 @@ public sealed class SettableMemberTests(SettableMemberTests.Fixture doors) : ICl
         }
     }
 
-    [Fact]
-    public async Task Struct_WithOneConstructor_GetsItsValues() =>
-        Assert.Equal((200, "\"900\""), await PostAsync("Amount", """{"credit":900}"""));
+    [Theory]
+    [InlineData("Amount", """{"credit":900}""")]
+    [InlineData("Wallet", """{"amount":{"credit":900}}""")]
+    public async Task Struct_WithOneConstructor_GetsItsValues(string method, string value) =>
+        Assert.Equal((200, "\"900\""), await PostAsync(method, value));
 
-    [Fact]
-    public async Task Type_WithoutAConstructorForJson_IsRefused()
+    [Theory]
+    [InlineData("""{"role":"admin"}""")]
+    [InlineData("{}")]
+    public async Task Type_WithoutAConstructorForJson_IsRefused(string value)
     {
-        var (status, body) = await PostAsync("Closed", """{"role":"admin"}""");
+        var (status, body) = await PostAsync("Closed", value);
 
         Assert.Equal(400, status);
         Assert.Contains("no constructor for JSON", body);
@@ -88,6 +93,10 @@ public sealed class SettableMemberTests(SettableMemberTests.Fixture doors) : ICl
 
         public Task<string> Amount(AccountAmount value) => Show(value.Credit);
 
+        public Task<string> Derived(UserAccount value) => Show(value);
+
+        public Task<string> Wallet(ExtendedAccount value) => Show(value.Amount.Credit);
+
         public Task<string> Id(OverloadedAccount value) => Show(value.Id);
 
         private static Task<string> Show(object value) => Task.FromResult($"{value}");
@@ -113,8 +122,17 @@ public interface IAccounts
 
     Task<string> Amount(AccountAmount value);
 
+    Task<string> Derived(UserAccount value);
+
+    Task<string> Wallet(ExtendedAccount value);
+
     Task<string> Id(OverloadedAccount value);
 }
+
+[JsonDerivedType(typeof(AdminAccount))]
+public record UserAccount(string Name);
+
+public sealed record AdminAccount(string Name, int Level) : UserAccount(Name);
 
 public sealed class GuardedAccount
 {
@@ -180,7 +198,7 @@ public sealed class MarkedAccount(string name, int credit)
 {
     [JsonConstructor]
     public MarkedAccount(string name)
-        : this(name, 0)
+        : this(name.ToUpperInvariant(), 100)
     {
     }
 
@@ -195,6 +213,8 @@ public sealed class MarkedAccount(string name, int credit)
 public sealed class ExtendedAccount
 {
     public string Role { get; private set; } = "user";
+
+    public AccountAmount Amount { get; set; }
 
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? Others { get; set; }
