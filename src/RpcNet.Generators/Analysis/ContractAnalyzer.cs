@@ -80,6 +80,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
     {
         private readonly Lazy<List<Diagnostic>> _messages = new(() => CheckMessages(start.Compilation, start.Options));
         private readonly ForeignBaseCheck _foreignBases = new(start.Compilation);
+        private readonly ErrorSubclasses _errorSubclasses = new(start.Compilation);
         private readonly BaselineCheck? _baseline = BaselineCheck.Of(start.Compilation, start.Options, start.CancellationToken);
         private readonly ConcurrentBag<(string Service, INamedTypeSymbol Contract)> _services = [];
 
@@ -89,7 +90,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             var service = type.TypeKind == TypeKind.Interface ? Symbols.Attribute(type, Symbols.RpcService) : null;
             MisplacedAttributes.Check(type, context.ReportDiagnostic);
             CheckRpcMethods(context, type, isContract: service is not null);
-            CheckForeignBase(context, type);
+            CheckSubclass(context, type);
             if (service is null)
             {
                 return;
@@ -142,11 +143,13 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             return [.. ContractMessages.Check(compilation, model, CancellationToken.None), .. first];
         }
 
-        private void CheckForeignBase(SymbolAnalysisContext context, INamedTypeSymbol type)
+        private void CheckSubclass(SymbolAnalysisContext context, INamedTypeSymbol type)
         {
             if (type is { TypeKind: TypeKind.Class, IsAbstract: false })
             {
-                _foreignBases.Check(type, Findings.UnlessAccepted(context.Compilation, context.ReportDiagnostic));
+                var report = Findings.UnlessAccepted(context.Compilation, context.ReportDiagnostic);
+                _foreignBases.Check(type, report);
+                _errorSubclasses.CheckOwn(type, report);
             }
         }
 

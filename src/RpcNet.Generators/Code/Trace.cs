@@ -47,6 +47,9 @@ internal sealed class Trace
     /// <summary>The calls that change an object of .NET, such as a list.</summary>
     public List<(string Name, Value[] Arguments)> Changes { get; } = [];
 
+    /// <summary>The values that are written to a field or into a part of it, without the conditions for that.</summary>
+    public HashSet<(string Field, Value Value)> Stores { get; } = [];
+
     private Value? Call(Instruction call, Value[] arguments, MachineState state, int depth)
     {
         var method = call.Symbol as IMethodSymbol;
@@ -284,6 +287,11 @@ internal sealed class Trace
 
     private void Write(Value address, Value value, MachineState state)
     {
+        if ((address.Relation == Relation.Part ? address.Source : address.Detail) is { Length: > 0 } field && field[0] != MachineState.Variable)
+        {
+            Stores.Add((field, value));
+        }
+
         if (address.Relation == Relation.Address)
         {
             // A new object remembers its field, so that items that are added to it can be followed.

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
+using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Diagnostics;
 
@@ -16,6 +17,12 @@ internal static class Findings
 
     /// <summary>The sentence with which a program accepts a loss. It needs no change to the type.</summary>
     public static string Accept(string id) => $"If that's intended, add [SuppressMessage(\"RpcNet\", \"{id}\")] here.";
+
+    /// <summary>The start of a piece of advice, if an attribute in <paramref name="home"/> can't name the type as it is.</summary>
+    public static string FirstStep(INamedTypeSymbol type, IAssemblySymbol home) =>
+        !SymbolEqualityComparer.Default.Equals(type.ContainingAssembly, home) && !Symbols.References(home, type.ContainingAssembly.Name)
+            ? $"move it to {home.Name} and "
+            : Symbols.IsAccessible(type) ? "" : "make it internal and ";
 
     public static string TextOf(Diagnostic diagnostic) => diagnostic.GetMessage(CultureInfo.InvariantCulture).TrimEnd('.') + ".";
 

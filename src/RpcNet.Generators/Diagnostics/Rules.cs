@@ -154,7 +154,9 @@ internal static class Rules
         "RPCNET024",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: service removed",
-        "The service '{0}' is in {1} but no longer in the project. Deployed callers will get Unimplemented." + HowToAccept,
+        "The service '{0}' is in {1} but not in this project. If it has moved to another project, move {1} along with it. "
+        + "If projects share this folder, give each its own RpcNetContractFile. If it's gone, deployed callers will get Unimplemented."
+        + HowToAccept,
         WellKnownDiagnosticTags.CompilationEnd);
 
     public static readonly DiagnosticDescriptor BaselineWithoutMessages = Create(
@@ -167,7 +169,7 @@ internal static class Rules
         "RPCNET030",
         DiagnosticSeverity.Error,
         "Derived type is serialized as its base type",
-        "'{0}' derives from '{1}', which '{2}' uses, and doesn't arrive there as itself. To send it, add [{3}] to '{1}'. "
+        "'{0}' derives from '{1}', which '{2}' uses, and doesn't arrive there as itself. To send it, {3}. "
         + Findings.Accept("RPCNET030"));
 
     public static readonly DiagnosticDescriptor MissingMessagePack = Create(
@@ -245,7 +247,7 @@ internal static class Rules
         "RPCNET043",
         DiagnosticSeverity.Error,
         "Subclass of a declared error loses its data",
-        "'{1}' reaches the caller as '{0}', without '{2}'. To keep its type and data, add [RpcError<{1}>]. " + Findings.Accept("RPCNET043"));
+        "'{1}' reaches the caller as '{0}', without '{2}'. To keep its type and data, {3}. " + Findings.Accept("RPCNET043"));
 
     public static readonly DiagnosticDescriptor MisplacedAttribute = Create(
         "RPCNET044",

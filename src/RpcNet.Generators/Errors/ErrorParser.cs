@@ -1,6 +1,5 @@
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
-using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Errors;
@@ -32,8 +31,11 @@ internal sealed class ErrorParser(
 
     private readonly Dictionary<AttributeData, ErrorModel?> _parsed = [];
     private readonly HashSet<(AttributeData, string)> _reported = [];
+    private readonly HashSet<ISymbol> _checked = new(SymbolEqualityComparer.Default);
 
     public static bool IsDeclaration(AttributeData attribute) => Symbols.Is(attribute.AttributeClass, "RpcNet", "RpcErrorAttribute", 1);
+
+    public static ITypeSymbol TypeOf(AttributeData declaration) => declaration.AttributeClass!.TypeArguments[0];
 
     /// <summary>Returns a method's errors. Of several declarations of a type, the one nearest to the method counts.</summary>
     public EquatableArray<ErrorModel> Parse(IMethodSymbol method)
@@ -115,43 +117,23 @@ internal sealed class ErrorParser(
         : ErrorState.Hierarchy(type).Any(static t => Symbols.Is(t, "System", "OperationCanceledException")) ? "callers would take it for their own cancellation"
         : null;
 
-    /// <summary>Reports subclasses with data of their own that the contract doesn't declare anywhere.</summary>
+    /// <summary>Reports the subclasses in the error's own library, which have no declaration in this project.</summary>
     private void CheckSubclasses(AttributeData declaration, INamedTypeSymbol type)
     {
-        if (report is null || type.IsSealed)
+        if (report is null || type.IsSealed || ArgumentTypes.IsOfTheFramework(type)
+            || SymbolEqualityComparer.Default.Equals(type.ContainingAssembly, compilation.Assembly))
         {
             return;
         }
 
-        var declared = contract.AllInterfaces.Add(contract).SelectMany(static i => i.GetMembers().Add(i))
-            .SelectMany(static s => s.GetAttributes().Where(IsDeclaration)).Select(TypeOf).ToList();
-        var assemblies = ArgumentTypes.IsOfTheFramework(type) ? [compilation.Assembly] : new[] { compilation.Assembly, type.ContainingAssembly };
-        var isOfLibrary = ArgumentTypes.IsOfTheFramework(type) || new TypeTable(compilation).IsOfPackage(type);
-        foreach (var subclass in assemblies.SelectMany(Symbols.Types).Where(static t => !t.IsAbstract))
+        var subclasses = new ErrorSubclasses(compilation);
+        foreach (var subclass in Symbols.Types(type.ContainingAssembly).Where(t => ErrorState.Hierarchy(t).Contains(type, SymbolEqualityComparer.Default)))
         {
-            var added = ErrorState.Hierarchy(subclass).TakeWhile(t => !declared.Contains(t, SymbolEqualityComparer.Default)).ToList();
-            if (!SymbolEqualityComparer.Default.Equals(added.LastOrDefault()?.BaseType, type))
+            if (_checked.Add(subclass) && subclasses.Check(subclass, contract, PlaceOf(declaration)) is { } diagnostic)
             {
-                continue;
-            }
-
-            // The service may never throw a library's subclasses, nor those of an error as general as ArgumentException.
-            var name = subclass.ToDisplayString(Symbols.Readable);
-            var data = added.SelectMany(static t => t.GetMembers())
-                .Where(static m => ErrorState.IsPublicData(m) && !m.IsOverride && !ErrorState.IsLeftOut(m)).ToList();
-            if (!isOfLibrary && data.Find(IsStored) is { } stored)
-            {
-                Report(Rules.UndeclaredErrorSubclass, declaration, name, stored.Name);
-            }
-            else if (data.Count > 0)
-            {
-                var explanation = $"it reaches the caller as '{type.Name}', without '{data[0].Name}'. To keep it, add [RpcError<{name}>]";
-                Suspect(Rules.UndeclaredErrorSubclass, declaration, name, explanation);
+                report(diagnostic);
             }
         }
-
-        static bool IsStored(ISymbol member) =>
-            member is not IPropertySymbol property || Storage.IsAutomatic(property.GetMethod) || Storage.Exposed(property) is not null;
     }
 
     private void Suspect(DiagnosticDescriptor rule, AttributeData declaration, string subject, string explanation)
@@ -181,8 +163,6 @@ internal sealed class ErrorParser(
         var name = type.Name.Length > Suffix.Length && type.Name.EndsWith(Suffix, StringComparison.Ordinal) ? type.Name.Remove(type.Name.Length - Suffix.Length) : type.Name;
         return string.Join(".", type.TypeArguments.Select(static a => a.Name).Prepend(name));
     }
-
-    private static ITypeSymbol TypeOf(AttributeData declaration) => declaration.AttributeClass!.TypeArguments[0];
 
     private static TypedConstant Named(AttributeData attribute, string name) => attribute.NamedArguments.FirstOrDefault(a => a.Key == name).Value;
 }

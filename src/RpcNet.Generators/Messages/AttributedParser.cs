@@ -47,7 +47,10 @@ internal static class AttributedParser
                 type.Members.Add(member);
                 if (MessageAttributes.HiddenBy(candidate) is { } attribute && key is null && MessageAttributes.Policy(candidate) is null)
                 {
-                    type.Losses.Add(new(Rules.HiddenMember, candidate, $"[{attribute}], but is sent"));
+                    type.Losses.Add(new(Rules.HiddenMember, candidate, $"[{attribute}], but is sent")
+                    {
+                        Proof = _ => !Views.IsShownByOthers(types, type, member, static m => MessageAttributes.HiddenBy(m.Symbol) is not null),
+                    });
                 }
             }
         }

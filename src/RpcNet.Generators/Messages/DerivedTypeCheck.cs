@@ -53,10 +53,11 @@ internal sealed class DerivedTypeCheck(MessageModel model)
         var open = (derived.IsGenericType ? derived.ConstructUnboundGenericType() : derived).ToDisplayString(Symbols.Readable);
         var tag = type.Cases.Select(static c => c.Tag ?? 0).DefaultIfEmpty().Max() + 1;
         var attribute = type.Kind == MessageKind.Attributed ? $"Union({tag}, typeof({open}))" : $"{ListingOf(type)}(typeof({open}))";
-        var doubt = $"a value that's declared as '{NameOf(type.Symbol)}' is sent as that type. To send both, add [{attribute}] to the base type";
+        var advice = $"{Findings.FirstStep(derived, type.Symbol.ContainingAssembly)}add [{attribute}] to '{NameOf(type.Symbol)}'";
+        var doubt = $"a value that's declared as '{NameOf(type.Symbol)}' is sent as that type. To send both, {advice}";
         return new(Rules.UnknownDerivedType, derived, doubt)
         {
-            OfMethod = [type.Name, payload.Method, attribute],
+            OfMethod = [type.Name, payload.Method, advice],
             IsSuspected = !IsSure(derived, type, listed),
         };
     }
@@ -86,14 +87,13 @@ internal sealed class DerivedTypeCheck(MessageModel model)
             return true;
         }
 
-        // The application may never use a package's class.
-        if (model.Types.IsOfPackage(derived))
+        // The application may never send a package's class, nor one that its base type can't list, such as a test's spy.
+        if (model.Types.IsOfPackage(derived) || !SymbolEqualityComparer.Default.Equals(derived.ContainingAssembly, type.Symbol.ContainingAssembly))
         {
             return false;
         }
 
-        var isBesideBase = SymbolEqualityComparer.Default.Equals(derived.ContainingAssembly, type.Symbol.ContainingAssembly);
-        if (isBesideBase && type.Cases.Count > 0)
+        if (type.Cases.Count > 0)
         {
             return true;
         }
@@ -104,9 +104,9 @@ internal sealed class DerivedTypeCheck(MessageModel model)
             return false;
         }
 
-        // A record overrides Equals. In another project, a class without state is usually a test's fixture.
+        // A record overrides Equals.
         var added = Storage.Hierarchy(derived).TakeWhile(t => !FrameworkTypes.Contains(t) && !listed.Contains(NameOf(t)));
-        return added.SelectMany(static t => t.GetMembers()).Any(m => IsState(m) || (isBesideBase && m.IsOverride));
+        return added.SelectMany(static t => t.GetMembers()).Any(static m => IsState(m) || m.IsOverride);
     }
 
     /// <summary>Whether some type arguments for the derived type make its base type the message's.</summary>

@@ -62,6 +62,11 @@ internal static class DerivedTypes
             type.UnsupportedReason = $"its fallback type '{declared.Name}' must be an accessible type that derives from '{type.Name}', "
                 + "isn't abstract, and names no derived types";
         }
+        else if (KeysOf(symbol).Except(KeysOf(type.Symbol).Where(_ => type.Symbol.TypeKind == TypeKind.Class)).Min() is { } key)
+        {
+            type.UnsupportedReason = $"its fallback type '{declared.Name}' has the key {key}, which an unknown type may use for "
+                + "another value. Remove that member, or move it to a base class that has the [RpcFallbackType]";
+        }
         else
         {
             var fallback = type.Fallback = types.Get(symbol);
@@ -79,6 +84,12 @@ internal static class DerivedTypes
 
         type.ExceedsShape |= type.Fallback is not null && !isAttributed;
     }
+
+    /// <summary>The numbers that travel instead of names, with either library.</summary>
+    private static IEnumerable<int?> KeysOf(ITypeSymbol type) =>
+        Storage.Hierarchy(type).SelectMany(static t => t.GetMembers())
+            .SelectMany(static m => MessageAttributes.All(m, MessageAttributes.Nerdbank, "Key").Concat(MessageAttributes.All(m, "MessagePack", "Key")))
+            .Select(static a => a.Argument(0) as int?).Where(static key => key is not null);
 
     private static void Add(MessageType type, MessageCase added)
     {

@@ -1,5 +1,7 @@
+using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Code;
+using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Messages;
 
@@ -14,12 +16,16 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
 {
     private static readonly Value Sent = Value.Of("sent");
     private static readonly Value Argument = Value.Of("argument");
-    private static readonly string[] Adders = ["Add", "TryAdd", "Insert", "Append", "Enqueue", "Push", "set_Item"];
+    private static readonly Value OtherField = Value.Of("other field");
+    private static readonly string[] Adders = ["Add", "TryAdd", "Insert", "Append", "Enqueue", "Push", "UnionWith", "set_Item"];
+    private static readonly Regex Questions = new("^(Is|Has|Can|Contains|Equals|Matches|TryGet)(?![a-z])");
 
+    /// <summary>The subscribers of an event are no part of a value.</summary>
     private readonly List<IMethodSymbol> _methods =
     [
         .. Storage.Hierarchy(type).Where(static t => !FrameworkTypes.Contains(t)).SelectMany(static t => t.GetMembers())
-            .OfType<IMethodSymbol>().Where(static m => m.MethodKind is not (MethodKind.Constructor or MethodKind.PropertyGet)),
+            .OfType<IMethodSymbol>()
+            .Where(static m => m.MethodKind is not (MethodKind.Constructor or MethodKind.EventAdd or MethodKind.EventRemove)),
         .. ((INamedTypeSymbol)type).InstanceConstructors.Where(c => !c.Parameters.Any(p => IsSame(p.Type, type))),
     ];
 
@@ -34,9 +40,22 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
         }
 
         var key = Value.KeyOf(field);
-        return !_methods.Exists(m => isReceived(m) && MayRestore(m, key))
-            && (IsOpenToOthers(field) || _methods.Exists(m => m.IsStatic ? Writes(m, key) : Sets(m, key)));
+        if (_methods.Exists(m => isReceived(m) && MayRestore(m, key)))
+        {
+            return false;
+        }
+
+        var entries = _methods.FindAll(m => !m.IsStatic && IsEntry(m, field));
+        return IsOpenToOthers(field)
+            || entries.Exists(m => Follow(m, key).State[key] == Argument)
+            || ((entries.Exists(m => Sets(m, field)) || _methods.Exists(m => m.IsStatic && Writes(m, key)))
+                && !_methods.Exists(m => !m.IsStatic && Refills(m, key)));
     }
+
+    /// <summary>Whether a method of the type may create an instance, as a factory does.</summary>
+    public bool HasFactory() => _methods.Exists(m => m.MethodKind != MethodKind.StaticConstructor && (types.Bodies.Of(m) is { } code
+        ? code.Exists(step => step.Op == Op.New && step.Symbol?.ContainingType.MetadataName == type.MetadataName)
+        : m is { IsStatic: true, MethodKind: MethodKind.Ordinary } && IsSame(m.ReturnType, type)));
 
     private static bool IsSame(ISymbol? first, ISymbol? second) => SymbolEqualityComparer.Default.Equals(first, second);
 
@@ -48,7 +67,7 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
         IMethodSymbol { MethodKind: MethodKind.Constructor } constructor => type.Kind == MessageKind.Attributed
             ? constructor.Parameters.All(p => IsReceived(type, p))
             : IsSame(constructor, type.Constructor ?? type.Collection?.Entry),
-        IMethodSymbol { AssociatedSymbol: IPropertySymbol { IsIndexer: false } property } =>
+        IMethodSymbol { MethodKind: MethodKind.PropertySet, AssociatedSymbol: IPropertySymbol { IsIndexer: false } property } =>
             type.Members.Exists(m => IsSame(Storage.Setter(m.Symbol as IPropertySymbol)?.AssociatedSymbol, property)),
         _ => symbol.Name.EndsWith("OnAfterDeserialize", StringComparison.Ordinal)
             || (type.Collection is not null && symbol.Name.Split('.').Last() is "Add" or "InsertItem" or "set_Item"),
@@ -77,32 +96,86 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
         return isRestored || trace.IsIncomplete;
     }
 
-    private bool Sets(IMethodSymbol method, string key)
+    /// <summary>Whether the application can call the method. EF Core passes its services to a private constructor.</summary>
+    private bool IsEntry(IMethodSymbol method, IFieldSymbol field) => method.MethodKind == MethodKind.Constructor
+        ? method.DeclaredAccessibility is not (Accessibility.Private or Accessibility.Protected)
+            || field.Type.TypeKind is not (TypeKind.Delegate or TypeKind.Interface) || CollectionForm.Of(field.Type) is not null
+            || _methods.Exists(m => types.Bodies.Of(m)?.Exists(step => IsSame(step.Symbol?.OriginalDefinition, method.OriginalDefinition)) == true)
+        : IsUsable(method) && method.MethodKind != MethodKind.PropertyGet && !method.Name.Contains("Dispose");
+
+    private bool Sets(IMethodSymbol method, IFieldSymbol field)
     {
+        var key = Value.KeyOf(field);
+        var trace = Follow(method, key);
+        var value = trace.State[key];
         if (method.MethodKind == MethodKind.Constructor)
         {
-            return Follow(method, key).State[key].Source is not null;
+            return value.Source is not null;
         }
 
-        if (!IsUsable(method) || method.Name.EndsWith("Dispose", StringComparison.Ordinal))
+        // A method that answers a question may remember the answer. One that reports its success keeps what it's given.
+        var stored = Stored(trace, key);
+        if (!IsCommand(method))
+        {
+            var reportsSuccess = ResultOf(method)?.SpecialType == SpecialType.System_Boolean && !Questions.IsMatch(method.Name);
+            return reportsSuccess && stored.Exists(v => IsOfArgument(v, trace) && (v.IsCarrier || v.Source == Value.Several));
+        }
+
+        // Without an argument, a command may build a cache from other fields, or replace null, or clear the field.
+        var takesArgument = stored.Exists(v => IsOfArgument(v, trace));
+        if (!takesArgument && Stored(FollowFields(method, key), key).Exists(static v => v.Source == OtherField.Source))
         {
             return false;
         }
 
-        // A method that answers a question may fill a cache. So may one that only replaces null, or that clears the field.
-        var trace = Follow(method, key);
-        var value = trace.State[key];
-        var isCommand = method.ReturnsVoid || IsSame(method.ReturnType, type);
-        var isChanged = value != Value.Zero && !(value.IsCarrier && value.Source == key);
-        var getsItems = trace.Changes.Exists(
-            c => c.Arguments[0].Source == key && Adders.Any(name => c.Name.StartsWith(name, StringComparison.Ordinal)));
-        return value == Argument || (isCommand && (isChanged || getsItems));
+        var isChanged = value == Value.Zero ? StartsNonZero(field) : !(value.IsCarrier && value.Source == key);
+        return Added(trace, key).Any() || (takesArgument ? value == Value.Of(key) || isChanged : isChanged && CollectionForm.Of(field.Type) is null);
     }
+
+    /// <summary>Whether a question changes the field while it stores something that it computes from other fields.</summary>
+    private bool Refills(IMethodSymbol method, string key)
+    {
+        if (method.MethodKind == MethodKind.Constructor || IsCommand(method))
+        {
+            return false;
+        }
+
+        var (byArguments, byFields) = (Follow(method, key), FollowFields(method, key));
+        return Stored(byArguments, key) is { Count: > 0 } stored && !stored.Exists(v => IsOfArgument(v, byArguments))
+            && byFields.Stores.Select(static s => s.Value).Concat(Stored(byFields, key)).Any(static v => v.Source == OtherField.Source);
+    }
+
+    private bool IsCommand(IMethodSymbol method) => ResultOf(method) is not { } result || IsSame(result, type);
+
+    private bool StartsNonZero(IFieldSymbol field) =>
+        field.Type.IsValueType && IsSame(Symbols.WithoutNullable(field.Type), field.Type) && Value.KeyOf(field) is var key
+        && _methods.Exists(m => m.MethodKind == MethodKind.Constructor && Follow(m, key).State[key].Relation == Relation.Independent);
+
+    /// <summary>What the caller gets, at once or from a task; null if it's nothing.</summary>
+    private static ITypeSymbol? ResultOf(IMethodSymbol method) => method.ReturnsVoid ? null
+        : method.ReturnType is INamedTypeSymbol { Name: "Task" or "ValueTask" } task ? task.TypeArguments.FirstOrDefault()
+        : method.ReturnType;
+
+    /// <summary>A value from the argument and the field has several sources. So has one from code that can't be followed.</summary>
+    private static bool IsOfArgument(Value value, Trace trace) =>
+        value.Source == Argument.Source || (value.Source == Value.Several && !trace.IsIncomplete);
+
+    private static List<Value> Stored(Trace trace, string key) =>
+        [.. trace.Stores.Where(s => s.Field == key).Select(static s => s.Value), .. Added(trace, key)];
+
+    /// <summary>The items that go into the field's collection. An item whose value is a constant stands for its key.</summary>
+    private static IEnumerable<Value> Added(Trace trace, string key) => trace.Changes
+        .Where(c => (c.Arguments[0].Source == key || c.Arguments[0].Detail == key)
+            && Adders.Any(name => c.Name.StartsWith(name, StringComparison.Ordinal)))
+        .Select(static c => c.Arguments.Last().Source is null ? Value.Compute(c.Arguments.Skip(1)) : c.Arguments.Last());
 
     /// <summary>A factory can write the field of the object that it creates.</summary>
     private bool Writes(IMethodSymbol factory, string key) =>
         !factory.Parameters.IsEmpty && types.Bodies.Of(factory) is { } code && code.Zip(code.Skip(1), (step, next) =>
             step.Symbol is IFieldSymbol field && Value.KeyOf(field) == key && next.Op == Op.Write).Contains(true);
+
+    private Trace FollowFields(IMethodSymbol method, string key) =>
+        new(types.Bodies, type, method, k => k == key ? Value.Of(key) : OtherField, [.. method.Parameters.Select(static _ => Value.Independent)]);
 
     private Trace Follow(IMethodSymbol method, string key)
     {

@@ -42,7 +42,10 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
 
         foreach (var loss in losses)
         {
-            var place = loss.OfMethod is null ? _parts.Editable(loss.Symbol) ?? _parts.Editable(part.Member?.Symbol) : null;
+            // A derived class is reported at its declaration, so that accepting it accepts no other.
+            var place = loss.OfMethod is null ? _parts.Editable(loss.Symbol) ?? _parts.Editable(part.Member?.Symbol)
+                : loss.Rule.Id == Rules.UnknownDerivedType.Id ? _parts.Editable(loss.Symbol)
+                : null;
             var isFixedAtMethod = FrameworkTypes.Contains(type) && part.Member is null && loss.Rule.Id != Rules.NeedsConverter.Id;
             var cause = isFixedAtMethod ? payload.Place.ToString() : loss.Symbol.OriginalDefinition.ToString();
             var isOfType = part.Type.UnsupportedReason is not null && !FrameworkTypes.Contains(type);

@@ -152,15 +152,37 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
             }
 
             // Json.NET also reads the attributes of interfaces. XmlSerializer does send the flag of an optional element.
-            attribute ??= HiddenBy(_symbol.AllInterfaces.SelectMany(i => i.GetMembers(member.Symbol.Name)));
+            attribute ??= HiddenBy(Declarations(member));
             var isXmlFlag = attribute == "XmlIgnore" && member.Symbol.Name.EndsWith("Specified", StringComparison.Ordinal);
-            if (attribute is not (null or "IgnoreMember") && member.Getter is not null && !isXmlFlag)
+            var cause = attribute is not null ? $"[{attribute}]"
+                : IsNotOptedIn(member) ? "no [JsonProperty] in a type with MemberSerialization.OptIn"
+                : null;
+            if (cause is not null && attribute != "IgnoreMember" && member.Getter is not null && !isXmlFlag)
             {
-                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}], but is sent") { Proof = _ => !IsPlumbing(member) });
+                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"{cause}, but is sent")
+                {
+                    Proof = _ => !IsPlumbing(member) && !Views.IsShownByOthers(types, type, member, IsHidden),
+                });
             }
         }
 
+        bool IsHidden(MessageMember member) => HiddenBy(Declarations(member)) is not null || IsNotOptedIn(member);
+
         static string? HiddenBy(IEnumerable<ISymbol> all) => all.Select(MessageAttributes.HiddenBy).FirstOrDefault(static a => a is not null);
+    }
+
+    private IEnumerable<ISymbol> Declarations(MessageMember member) =>
+        member.Fields.Prepend(member.Symbol).Concat(_symbol.AllInterfaces.SelectMany(i => i.GetMembers(member.Symbol.Name)));
+
+    /// <summary>Whether Json.NET leaves the member out because it has no attribute.</summary>
+    private bool IsNotOptedIn(MessageMember member)
+    {
+        const string JsonNet = "Newtonsoft.Json";
+        const int OptIn = 1;
+        var policy = Storage.Hierarchy(_symbol).Select(static t => MessageAttributes.Find(t, JsonNet, "JsonObject")).FirstOrDefault(static a => a is not null);
+        string[] marks = ["JsonProperty", "JsonRequired", "JsonExtensionData"];
+        return (policy.Named("MemberSerialization") ?? policy.Argument(0)) is OptIn
+            && !Declarations(member).Any(d => marks.Any(mark => MessageAttributes.Find(d, JsonNet, mark) is not null));
     }
 
     /// <summary>Whether a package hides the member because it can't be serialized, as with the HTTP response of an SDK's object.</summary>

@@ -40,9 +40,13 @@ internal static class StateCheck
 
         if (NamedInstances(type) is { Count: > 0 } named)
         {
-            // A single one, such as Empty, is usually a convenience that nobody compares with.
+            // A single one, such as Empty, is usually a convenience that nobody compares with. So are those of a class with a factory.
             var reason = $"the receiver gets a copy, which doesn't equal '{named[0].Name}', because the class has no Equals";
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, reason) with { IsSuspected = named.Count == 1 });
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, reason) with
+            {
+                IsSuspected = named.Count == 1,
+                Proof = types => !LossProof.Of(types, type).HasFactory(),
+            });
         }
 
         if (type is { Constructor: null, Symbol: INamedTypeSymbol { IsReferenceType: true } or INamedTypeSymbol { InstanceConstructors.Length: > 1 }, Losses.Count: 0 }

@@ -184,9 +184,9 @@ public sealed class ContractAnalyzerTests
         var application = GeneratorHarness.Compile(GeneratorHarness.Parse("public class Special : Message { public int A; } public class Other : Unused;"))
             .AddReferences(MetadataReference.CreateFromImage(image.ToArray()));
         var diagnostic = Assert.Single(await AnalyzerHarness.AnalyzeAsync(application));
-        Assert.Equal("RPCNET030", diagnostic.Id);
+        Assert.Equal("RPCNET039", diagnostic.Id);
         Assert.Contains("'Special'", diagnostic.GetMessage());
-        Assert.Contains("'AddAsync'", diagnostic.GetMessage());
+        Assert.Contains("'Message'", diagnostic.GetMessage());
     }
 
     [Theory]

@@ -141,7 +141,6 @@ internal static class Changes
         new("", FallsBack + "record U(int A) : M; record Y(int B, int A) : M;"),
         new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y(int B) : M;"),
         new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y(string A) : M;"),
-        new("!'m(Y as ", FallsBack + "record U([property: Key(0)] int A) : M; record Y([property: Key(0)] int B) : M;"),
         new("!'m(Y as ", FallsBack + "record U(int A) : M; record Y([property: Key(0)] int A) : M;"),
         new("!'m' changed from", "«|[DerivedTypeShape(typeof(X))]» record M; record X : M;", "new M()"),
         new("!'m' changed from", "[DerivedTypeShape(typeof(X))] «|abstract» record M; record X : M;", "new «M|X»()"),

@@ -19,6 +19,9 @@ public sealed class SureLossTests
 
     private const string Contract = "[RpcService(\"s\")] public interface IService { Task A(X x, CancellationToken t); }\n";
 
+    private const string Failing =
+        "[RpcError<E>, RpcService(\"e\")] public interface IE { Task A(CancellationToken t); } public class E : Exception; public class X;\n";
+
     /// <summary>A declaration, and a value that doesn't arrive.</summary>
     private static readonly (string Source, string Value)[] Lost =
     [
@@ -31,6 +34,14 @@ public sealed class SureLossTests
         ("public class X { readonly List<int> _all = []; public X Add(int a) { _all.Add(a); return this; } }", "new X().Add(1)"),
         ("public readonly struct X(int days, int nanos) { public long Get() => days + nanos; }", "new(20000, 1)"),
         ("public class X { readonly string _key; public X() { } public X(string name) { Name = name; _key = name.ToUpper(); } public string Name { get; set; } }", "new(\"a\")"),
+        ("public class X { int _sum; public bool TryAdd(int a) { if (a < 0 || a > Max) return false; _sum += a; return true; } public int Max { get; set; } = 99; }", "new X().Also(x => x.TryAdd(80))"),
+        ("public class X { bool _isActive = true; public void Deactivate() => _isActive = false; }", "new X().Also(x => x.Deactivate())"),
+        ("public class X { bool _isApproved; public System.Threading.Tasks.Task ApproveAsync() { _isApproved = true; return System.Threading.Tasks.Task.CompletedTask; } }", "new X().Also(x => x.ApproveAsync())"),
+        ("public class X { readonly HashSet<string> _tags = []; public bool Tag(string tag) => _tags.Add(tag); }", "new X().Also(x => x.Tag(\"a\"))"),
+        ("public class X { readonly HashSet<int> _all = []; public void Add(int[] more) => _all.UnionWith(more); }", "new X().Also(x => x.Add([1]))"),
+        ("public class X { readonly int[] _cells = new int[9]; public void Set(int i, int a) => _cells[i] = a; }", "new X().Also(x => x.Set(1, 80))"),
+        ("public class X { int _paid; public int Price { get; set; } = 5; public void Charge() => _paid += Price; }", "new X().Also(x => x.Charge())"),
+        ("public class X { string _label; public string Name { get; set; } public void Label(string a) => _label = a; public string Get() => _label ??= Name; }", "new X().Also(x => x.Label(\"a\"))"),
         ("public class X : List<int> { public int Total { get; set; } }", "new() { Total = 80 }"),
         ("public record X(int Amount); public record X1(int Amount, string Reason) : X(Amount);", "new X1(1, \"r\")"),
         ("public record X(int Amount); public record X1(int Amount) : X(Amount);", "new X1(1)"),
@@ -48,6 +59,16 @@ public sealed class SureLossTests
         ("public sealed class X : IDisposable { bool _isDisposed; public void Dispose() => _isDisposed = true; }", "new()"),
         ("public class X : Collection<int> { int _sum; protected override void InsertItem(int i, int a) { base.InsertItem(i, a); _sum += a; } }", "[1, 2]"),
         ("public class X { public static readonly X Empty = new(0); X(int a) => A = a; public int A { get; } public static X Of(int a) => new(a); }", "X.Of(1)"),
+        ("public class X { public List<int> All { get; set; } = []; HashSet<int> _index; public void Build() => _index = All.ToHashSet(); }", "new() { All = [1] }"),
+        ("public class X { public int[] All { get; set; } = []; readonly List<int> _index = []; public void Build() { foreach (var a in All) _index.Add(a); } }", "new() { All = [1] }"),
+        ("public class X { public List<int> All { get; set; } = []; bool _isDirty = true; int _sum; public void Add(int a) { All.Add(a); _isDirty = true; } public int Sum() { if (_isDirty) { _sum = All.Sum(); _isDirty = false; } return _sum; } }", "new() { All = [1] }"),
+        ("public class X { public X() { } public X(string a) { A = a; _upper = a.ToUpper(); } public string A { get; init; } string _upper; public string Upper() => _upper ??= A.ToUpper(); }", "new() { A = \"a\" }"),
+        ("public class X { readonly Dictionary<int, bool> _known = []; public bool Check(int a) => _known[a] = a > 1; }", "new()"),
+        ("public class X { public X() { } X(Action<object, string> lazyLoader) => Loader = lazyLoader; Action<object, string> Loader { get; set; } }", "new()"),
+        ("public class X { EventHandler _changed; public event EventHandler Changed { add => _changed += value; remove => _changed -= value; } }", "new()"),
+        ("public sealed class X { X(string error) => Error = error; public string Error { get; } public static X Ok { get; } = new(null); public static X Gone { get; } = new(\"gone\"); public static X Fail(string e) => new(e); }", "X.Fail(\"a\")"),
+        ("public class X { public long Ticks { get; set; } [System.Text.Json.Serialization.JsonIgnore] public TimeSpan Span { get => new(Ticks); set => Ticks = value.Ticks; } }", "new() { Ticks = 1 }"),
+        ("public class X { [System.Xml.Serialization.XmlIgnore] public TimeSpan Span { get; set; } public string Text { get => Span.ToString(); set => Span = TimeSpan.Parse(value); } }", "new() { Span = new(1) }"),
         ("public class X { public object Gate { get; } = 1; }", "new()"),
         ("public class X { public int A { get; set; } } public class X1 : X { public X1() => A = 1; }", "new()"),
     ];
@@ -61,7 +82,8 @@ public sealed class SureLossTests
         // Another assembly counts as a package here, whose derived classes and internal members the application may never use.
         var lost = Lost.Where(c => home == Home.Source || !Regex.IsMatch(c.Source, "X1|internal")).ToList();
         var cases = lost.Concat(Kept).Select((c, i) => (c.Source, c.Value, Name: $"C{i}_", IsLost: i < lost.Count)).ToList();
-        var source = string.Concat(cases.Select(c => Regex.Replace(
+        const string Also = "public static class Steps { public static T Also<T>(this T x, Action<T> step) { step(x); return x; } }\n";
+        var source = Also + string.Concat(cases.Select(c => Regex.Replace(
             $"{c.Source} public static class X0 {{ public static X Make() => {c.Value}; }}\n", @"\bX(?=\d?\b)", c.Name)));
         var compiled = new CompiledMessages(source, cases.Select(c => c.Name), home);
         Assert.All(cases, c =>
@@ -80,6 +102,7 @@ public sealed class SureLossTests
     [InlineData("RPCNET034", "public record X(int Id, [property: JsonIgnore] $ string Hash);", "[property: PropertyShape]")]
     [InlineData("RPCNET034", "public class Y { [JsonIgnore] $ public virtual int A { get; set; } } public class X : Y { public override int A { get; set; } }", "[PropertyShape]")]
     [InlineData("RPCNET034", "public interface IY { [JsonIgnore] int A { get; } } public class X : IY { $ public int A { get; set; } }", "[IgnoreDataMember]")]
+    [InlineData("RPCNET034", "[Newtonsoft.Json.JsonObject(Newtonsoft.Json.MemberSerialization.OptIn)] public class X { [Newtonsoft.Json.JsonProperty] public int Id { get; set; } $ public string? Hash { get; set; } }", "[IgnoreDataMember]")]
     [InlineData("RPCNET033", "public class X { $ int _percent; public void Grant(int percent) => _percent = percent; }", "[PropertyShape]")]
     [InlineData("RPCNET033", "public class X { public List<Y> Lines { get; } = []; } public class Y { $ public X? Order { get; private set; } }", "[IgnoreDataMember]")]
     [InlineData("RPCNET030", "$ public record X(int Amount); public record Refund(int Amount) : X(Amount);", "[DerivedTypeShape(typeof(Refund))]")]
@@ -149,6 +172,54 @@ public sealed class SureLossTests
         Assert.Empty(await AnalyzeAsync(Contract + suppression + Source));
     }
 
+    [Theory]
+    [InlineData("RPCNET030", "public record X(int A); $ public record Y(int A, int B) : X(A); public record Z(int A, int B) : X(A);")]
+    [InlineData("RPCNET043", Failing + "$ public class Y : E { public int A { get; set; } } public class Z : E { public int A { get; set; } }")]
+    public async Task Subclass_Accepted_LeavesTheOthersReported(string id, string source)
+    {
+        var error = Assert.Single(await AnalyzeAsync(Contract + source.Replace("$", $"[SuppressMessage(\"RpcNet\", \"{id}\")]")));
+        Assert.Equal(id, error.Id);
+        Assert.StartsWith("'Z'", error.GetMessage(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("$ public class X; public class Y { # class Z : X { public int A { get; set; } } }", "make it internal and add", "[DerivedTypeShape(typeof(Y.Z))]")]
+    [InlineData("$ " + Failing + "public class Y { # class Z : E { public int A { get; set; } } }", "make it internal and add", "[RpcError<Y.Z>]")]
+    [InlineData("$ " + Failing + "# class Y<T> : E { public T? A { get; set; } }", "for each type argument", "[RpcError<Y<int>>]")]
+    public async Task Subclass_ThatNoAttributeCanName_GetsAdviceThatWorks(string source, string advice, string line)
+    {
+        var error = Assert.Single(await AnalyzeAsync(Contract + source.Replace("$", "").Replace("#", "")));
+        Assert.Contains(advice, error.GetMessage(), StringComparison.Ordinal);
+        Assert.Empty(await AnalyzeAsync(Contract + source.Replace("$", line).Replace("#", "internal")));
+    }
+
+    [Theory]
+    [InlineData("class Spy : X { public int Calls { get; set; } }")]
+    [InlineData("class Expired : E { public int Year { get; set; } }")]
+    public async Task Subclass_InAProjectThatReferencesTheContract_IsAWarning(string source)
+    {
+        using var image = new MemoryStream();
+        var library = GeneratorHarness.Compile(GeneratorHarness.Parse(AnalyzerHarness.Usings + Contract + Failing))
+            .WithAssemblyName("Library");
+        Assert.True(library.WithOptions(library.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Default)).Emit(image).Success);
+        var warning = Assert.Single(await AnalyzeAsync(source, MetadataReference.CreateFromImage(image.ToArray())));
+        Assert.Equal("RPCNET039", warning.Id);
+        Assert.Contains("move it to Library and add", warning.GetMessage(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[DerivedTypeShape(typeof(Y), Tag = 0)]", "", "Nerdbank.MessagePack")]
+    [InlineData("[MessagePack.Union(0, typeof(Y))]", "[MessagePack.MessagePackObject]", "MessagePack")]
+    public async Task Fallback_WithAKeyOfItsOwn_IsAnError(string listing, string mark, string library)
+    {
+        var source = $"{Contract} [RpcFallbackType(typeof(Y))] {listing} public abstract record X([property: {library}.Key(0)] int Amount);"
+            + $"{mark} public record Y(int Amount $) : X(Amount);";
+        Assert.Empty(await AnalyzeAsync(source.Replace("$", "")));
+        var error = Assert.Single(await AnalyzeAsync(source.Replace("$", $", [property: {library}.Key(1)] int Fee = 0")));
+        Assert.Equal("RPCNET016", error.Id);
+        Assert.Contains("has the key 1", error.GetMessage(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Contract_InAGeneratedFile_IsChecked()
     {
@@ -158,9 +229,9 @@ public sealed class SureLossTests
     }
 
     /// <summary>The harness would treat warnings as errors.</summary>
-    private static Task<ImmutableArray<Diagnostic>> AnalyzeAsync(string source)
+    private static Task<ImmutableArray<Diagnostic>> AnalyzeAsync(string source, params MetadataReference[] references)
     {
-        var compilation = GeneratorHarness.Compile(GeneratorHarness.Parse(AnalyzerHarness.Usings + Usings + source));
+        var compilation = GeneratorHarness.Compile(GeneratorHarness.Parse(AnalyzerHarness.Usings + Usings + source)).AddReferences(references);
         return AnalyzerHarness.AnalyzeAsync(compilation.WithOptions(compilation.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Default)));
     }
 

@@ -12,7 +12,7 @@ public interface IEvents
 
     Task Abstract(Closed a, Open b, NewAbstract c, Batch<Open> d, Batch<NewAbstract> e, CancellationToken cancellationToken);
 
-    Task Packed(IClosedUnion a, IOpenUnion b, INewUnion c, CancellationToken cancellationToken);
+    Task Packed(IClosedUnion a, OpenUnion b, INewUnion c, CancellationToken cancellationToken);
 }
 
 // Two versions of one service.
@@ -90,17 +90,17 @@ public interface IClosedUnion;
 [RpcFallbackType(typeof(Other))]
 [Union(0, typeof(First))]
 [Union(9, typeof(Other))]
-public interface IOpenUnion;
+public abstract record OpenUnion([property: Key(0)] int Id);
 
 [Union(0, typeof(First))]
 [Union(1, typeof(Second))]
 public interface INewUnion;
 
 [MessagePackObject]
-public sealed record First([property: Key(0)] int Id) : IClosedUnion, IOpenUnion, INewUnion;
+public sealed record First(int Id) : OpenUnion(Id), IClosedUnion, INewUnion;
 
 [MessagePackObject]
 public sealed record Second([property: Key(0)] int Id, [property: Key(1)] string Text) : INewUnion;
 
 [MessagePackObject]
-public sealed record Other([property: Key(0)] int Id) : IOpenUnion;
+public sealed record Other(int Id) : OpenUnion(Id);

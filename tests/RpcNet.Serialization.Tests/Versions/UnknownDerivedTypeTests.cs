@@ -70,8 +70,8 @@ public sealed class UnknownDerivedTypeTests
     [MemberData(nameof(Pairs))]
     public void Union_WithAFallback_GetsItsMembers(string from, string to)
     {
-        Assert.Equal(new First(1), Send<INewUnion, IOpenUnion>(from, to, new First(1)));
-        Assert.Equal(new Other(2), Send<INewUnion, IOpenUnion>(from, to, new Second(2, "a")));
+        Assert.Equal(new First(1), Send<INewUnion, OpenUnion>(from, to, new First(1)));
+        Assert.Equal(new Other(2), Send<INewUnion, OpenUnion>(from, to, new Second(2, "a")));
     }
 
     /// <summary>The lists are long enough to travel without the names of their members.</summary>
