@@ -22,6 +22,16 @@ public sealed class SureLossTests
     private const string Failing =
         "[RpcError<E>, RpcService(\"e\")] public interface IE { Task A(CancellationToken t); } public class E : Exception; public class X;\n";
 
+    private const string JsonNet = """
+        namespace Newtonsoft.Json
+        {
+            public enum MemberSerialization { OptOut, OptIn }
+            public class JsonObjectAttribute(MemberSerialization memberSerialization) : Attribute;
+            public class JsonPropertyAttribute : Attribute;
+        }
+
+        """;
+
     /// <summary>A declaration, and a value that doesn't arrive.</summary>
     private static readonly (string Source, string Value)[] Lost =
     [
@@ -102,7 +112,7 @@ public sealed class SureLossTests
     [InlineData("RPCNET034", "public record X(int Id, [property: JsonIgnore] $ string Hash);", "[property: PropertyShape]")]
     [InlineData("RPCNET034", "public class Y { [JsonIgnore] $ public virtual int A { get; set; } } public class X : Y { public override int A { get; set; } }", "[PropertyShape]")]
     [InlineData("RPCNET034", "public interface IY { [JsonIgnore] int A { get; } } public class X : IY { $ public int A { get; set; } }", "[IgnoreDataMember]")]
-    [InlineData("RPCNET034", "[Newtonsoft.Json.JsonObject(Newtonsoft.Json.MemberSerialization.OptIn)] public class X { [Newtonsoft.Json.JsonProperty] public int Id { get; set; } $ public string? Hash { get; set; } }", "[IgnoreDataMember]")]
+    [InlineData("RPCNET034", JsonNet + "[Newtonsoft.Json.JsonObject(Newtonsoft.Json.MemberSerialization.OptIn)] public class X { [Newtonsoft.Json.JsonProperty] public int Id { get; set; } $ public string? Hash { get; set; } }", "[IgnoreDataMember]")]
     [InlineData("RPCNET033", "public class X { $ int _percent; public void Grant(int percent) => _percent = percent; }", "[PropertyShape]")]
     [InlineData("RPCNET033", "public class X { public List<Y> Lines { get; } = []; } public class Y { $ public X? Order { get; private set; } }", "[IgnoreDataMember]")]
     [InlineData("RPCNET030", "$ public record X(int Amount); public record Refund(int Amount) : X(Amount);", "[DerivedTypeShape(typeof(Refund))]")]
@@ -212,8 +222,22 @@ public sealed class SureLossTests
     [InlineData("[MessagePack.Union(0, typeof(Y))]", "[MessagePack.MessagePackObject]", "MessagePack")]
     public async Task Fallback_WithAKeyOfItsOwn_IsAnError(string listing, string mark, string library)
     {
-        var source = $"{Contract} [RpcFallbackType(typeof(Y))] {listing} public abstract record X([property: {library}.Key(0)] int Amount);"
-            + $"{mark} public record Y(int Amount $) : X(Amount);";
+        var source = $$"""
+            {{Contract}}
+            [RpcFallbackType(typeof(Y))] {{listing}} public abstract record X([property: {{library}}.Key(0)] int Amount);
+            {{mark}} public record Y(int Amount $) : X(Amount);
+            namespace MessagePack
+            {
+                public class MessagePackObjectAttribute : Attribute;
+                public class KeyAttribute(int key) : Attribute;
+                public class UnionAttribute(int key, Type type) : Attribute;
+            }
+
+            namespace RpcNet.Serialization
+            {
+                public static class MessagePackCSharpRpcSerializer { public static void RegisterAttributedTypes() { } }
+            }
+            """;
         Assert.Empty(await AnalyzeAsync(source.Replace("$", "")));
         var error = Assert.Single(await AnalyzeAsync(source.Replace("$", $", [property: {library}.Key(1)] int Fee = 0")));
         Assert.Equal("RPCNET016", error.Id);
