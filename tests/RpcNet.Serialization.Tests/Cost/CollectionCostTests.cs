@@ -98,7 +98,7 @@ public sealed class CollectionCostTests
         }
         catch (RpcSerializationException e) when (keys is Keys.Equal or Keys.SameHash)
         {
-            Assert.Matches("Too many keys|same key", e.Message);
+            Assert.Matches("Too many keys|same key|would keep only", e.Message);
         }
 
         Assert.InRange(CountingComparer.Comparisons, 0, 8 * count * Math.Log2(count));

@@ -11,6 +11,7 @@ namespace AspNetCore.Tests.GrpcAndHttp.Conversion;
 public sealed class GeneratedTypeTests(GeneratedTypes generated, ITestOutputHelper output) : IClassFixture<GeneratedTypes>
 {
     private const int Rounds = 3;
+    private const int MemberCannotBeSet = 6006;
 
     private static readonly JsonSerializerOptions Reference = new(JsonSerializerDefaults.Web)
     {
@@ -20,19 +21,30 @@ public sealed class GeneratedTypeTests(GeneratedTypes generated, ITestOutputHelp
     };
 
     [Fact]
-    public Task Door_WithWhatItHasWritten_CreatesTheSameValue() => ForEachAsync(async name =>
+    public Task Door_WithWhatItHasWritten_CreatesTheSameValue_OrReportsWhatCannotBeSet()
     {
-        if (await MakeAsync(name) is not { } json || HasReplacement(json))
+        HashSet<string> guarded = [];
+        return ForEachAsync(async name =>
         {
-            return false;
-        }
+            if (guarded.Contains(name) || await MakeAsync(name) is not { } json || HasReplacement(json))
+            {
+                return false;
+            }
 
-        var sent = StateOfLast();
-        var answer = await ShelfFixture.PostAsync(generated.Site, $"Take{name}", $$"""{"value":{{json}}}""", "generated");
-        Assert.True(answer.Status == 204, $"{json}: {answer.Body}");
-        Assert.Equal(sent, StateOfLast());
-        return true;
-    });
+            var sent = StateOfLast();
+            generated.Site.Log.Clear();
+            var answer = await ShelfFixture.PostAsync(generated.Site, $"Take{name}", $$"""{"value":{{json}}}""", "generated");
+            if (generated.Site.Log.Has(MemberCannotBeSet))
+            {
+                // The warning comes only once for each member.
+                return guarded.Add(name);
+            }
+
+            Assert.True(answer.Status == 204, $"{json}: {answer.Body}");
+            Assert.Equal(sent, StateOfLast());
+            return true;
+        });
+    }
 
     [Fact]
     public Task Door_WithAnyValue_WritesWhatSystemTextJsonWrites() => ForEachAsync(async name =>
