@@ -94,7 +94,7 @@ public sealed class LostItemTests
 
         var error = Assert.Throws<RpcSerializationException>(() => MessagePackRpcSerializer.Default.Deserialize<ShapedSets>(ref payload));
 
-        Assert.Matches(@"only 1 of 2 items.*\[UseComparer\].*ShapedSets\.Sorted", error.Message);
+        Assert.Matches(@"only 1 of 2 items.*declare a list.*ShapedSets\.Sorted", error.Message);
     }
 
     private static void Check<T>(IRpcSerializer serializer) => Assert.All(typeof(T).GetProperties(), member =>
