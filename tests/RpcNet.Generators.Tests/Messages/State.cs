@@ -19,6 +19,9 @@ internal static class State
         string text => $"\"{text}\"",
         JsonElement { ValueKind: JsonValueKind.Undefined } => "undefined",
         JsonElement or JsonDocument or JsonNode => "json " + JsonSerializer.Serialize(value),
+
+        // The JSON converters of some packages read every time as UTC, and one that's unset has no zone to keep.
+        DateTime { Ticks: 0 } => "unset",
         DateTime or DateTimeOffset or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
 
         // These have several inner forms for one value.
