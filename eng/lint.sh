@@ -43,7 +43,13 @@ new_files() {
 # The build already fails on the style rules and analyzers that dotnet format runs. Whitespace and the order of usings remain, which need
 # no references: one project with only these files loads in seconds, and the solution in minutes.
 check_csharp() {
-  LintFiles=$(printf '%s;' "${@/#/"$PWD"/}") dotnet format eng/lint/NewFiles.csproj ${mode:+"$mode"} --diagnostics IMPORTS
+  # The list is in a file, because Linux limits an argument or an environment variable to 128 KiB.
+  local list result=0
+  list=$(mktemp) || return
+  printf '%s\n' "${@/#/"$PWD"/}" >"$list"
+  LintList=$list dotnet format eng/lint/NewFiles.csproj ${mode:+"$mode"} --diagnostics IMPORTS || result=1
+  rm -f "$list"
+  return $result
 }
 
 check_shell() {
