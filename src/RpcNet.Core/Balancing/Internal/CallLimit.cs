@@ -54,6 +54,19 @@ internal struct CallLimit
 
     public void StartTrial(Moment now, long frequency) => _nextTrialAt = now.Timestamp + (long)(TrialSeconds * frequency);
 
+    /// <summary>
+    /// Ends the trial if the answered call started after the failure. On a clock that hasn't moved since, as in a test
+    /// cluster, only the start of a trial shows that.
+    /// </summary>
+    public void OnAnswer(long startedAt, long failedAt)
+    {
+        var hasTrialStarted = _nextTrialAt != long.MinValue;
+        if (startedAt > failedAt || (startedAt == failedAt && hasTrialStarted))
+        {
+            EndTrial();
+        }
+    }
+
     public void EndTrial()
     {
         IsOnTrial = false;

@@ -55,11 +55,7 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
                 entry.FailingKeys.Remove(affinityKey);
             }
 
-            if (entry.Limit.IsOnTrial && startedAt >= entry.Record.LastFailure.Timestamp)
-            {
-                entry.Limit.EndTrial();
-            }
-
+            entry.Limit.OnAnswer(startedAt, entry.Record.LastFailure.Timestamp);
             Count(failures: 0, candidates);
         }
     }
