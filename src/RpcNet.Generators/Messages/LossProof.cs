@@ -17,8 +17,8 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
     private static readonly Value Sent = Value.Of("sent");
     private static readonly Value Argument = Value.Of("argument");
     private static readonly Value OtherField = Value.Of("other field");
-    private static readonly string[] Adders = ["Add", "TryAdd", "Insert", "Append", "Enqueue", "Push", "UnionWith", "set_Item"];
-    private static readonly Regex Questions = new("^(Is|Has|Can|Contains|Equals|Matches|TryGet)(?![a-z])");
+    private static readonly string[] Adders = ["Add", "TryAdd", "Insert", "Enqueue", "Push", "UnionWith", "set_Item"];
+    private static readonly Regex Questions = new("^(Is|Has|Can|Contains|Equals|Matches)(?![a-z])");
 
     /// <summary>The subscribers of an event are no part of a value.</summary>
     private readonly List<IMethodSymbol> _methods =
@@ -40,12 +40,13 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
         }
 
         var key = Value.KeyOf(field);
-        if (_methods.Exists(m => isReceived(m) && MayRestore(m, key)))
+        var tracksDisposal = _methods.Exists(m => !m.IsStatic && m.Name.Contains("Dispose") && Sets(m, field));
+        if (tracksDisposal || IsService(field.Type) || _methods.Exists(m => isReceived(m) && MayRestore(m, key)))
         {
             return false;
         }
 
-        var entries = _methods.FindAll(m => !m.IsStatic && IsEntry(m, field));
+        var entries = _methods.FindAll(m => !m.IsStatic && IsEntry(m));
         return IsOpenToOthers(field)
             || entries.Exists(m => Follow(m, key).State[key] == Argument)
             || ((entries.Exists(m => Sets(m, field)) || _methods.Exists(m => m.IsStatic && Writes(m, key)))
@@ -73,6 +74,14 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
             || (type.Collection is not null && symbol.Name.Split('.').Last() is "Add" or "InsertItem" or "set_Item"),
     };
 
+    /// <summary>Whether the type or its items can't be sent, like a logger, a delegate or a Lazy. Such a field may hold no data.</summary>
+    private static bool IsService(ITypeSymbol held) =>
+        (CollectionForm.Of(held)?.Element ?? held) is INamedTypeSymbol { IsReferenceType: true } item && CollectionForm.Of(item) is null
+        && (FrameworkTypes.Contains(item)
+            ? !(FrameworkTypes.IsScalar(item.ToDisplayString(Symbols.Readable))
+                || FrameworkTypes.IsTransparent(item) || FrameworkTypes.IsTuple(item))
+            : item.TypeKind == TypeKind.Delegate || (item.IsAbstract && !DerivedTypes.AreNamed(item)));
+
     /// <summary>Other classes or serializers can write such a field without a method of its own class.</summary>
     private bool IsOpenToOthers(IFieldSymbol field) =>
         (!field.IsReadOnly && field.DeclaredAccessibility != Accessibility.Protected && IsUsable(field))
@@ -97,11 +106,11 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
     }
 
     /// <summary>Whether the application can call the method. EF Core passes its services to a private constructor.</summary>
-    private bool IsEntry(IMethodSymbol method, IFieldSymbol field) => method.MethodKind == MethodKind.Constructor
+    private bool IsEntry(IMethodSymbol method) => method.MethodKind == MethodKind.Constructor
         ? method.DeclaredAccessibility is not (Accessibility.Private or Accessibility.Protected)
-            || field.Type.TypeKind is not (TypeKind.Delegate or TypeKind.Interface) || CollectionForm.Of(field.Type) is not null
-            || _methods.Exists(m => types.Bodies.Of(m)?.Exists(step => IsSame(step.Symbol?.OriginalDefinition, method.OriginalDefinition)) == true)
-        : IsUsable(method) && method.MethodKind != MethodKind.PropertyGet && !method.Name.Contains("Dispose");
+            || _methods.Concat(type.GetTypeMembers().SelectMany(static t => t.GetMembers()).OfType<IMethodSymbol>())
+                .Any(m => types.Bodies.Of(m)?.Exists(step => IsSame(step.Symbol?.OriginalDefinition, method.OriginalDefinition)) == true)
+        : IsUsable(method) && method.MethodKind != MethodKind.PropertyGet;
 
     private bool Sets(IMethodSymbol method, IFieldSymbol field)
     {
@@ -115,15 +124,17 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
 
         // A method that answers a question may remember the answer. One that reports its success keeps what it's given.
         var stored = Stored(trace, key);
-        if (!IsCommand(method))
+        if (!IsCommand(method, trace))
         {
-            var reportsSuccess = ResultOf(method)?.SpecialType == SpecialType.System_Boolean && !Questions.IsMatch(method.Name);
+            var isQuestion = Questions.IsMatch(method.Name) || method.Parameters.Any(static p => p.RefKind == RefKind.Out);
+            var reportsSuccess = ResultOf(method)?.SpecialType == SpecialType.System_Boolean && !isQuestion;
             return reportsSuccess && stored.Exists(v => IsOfArgument(v, trace) && (v.IsCarrier || v.Source == Value.Several));
         }
 
-        // Without an argument, a command may build a cache from other fields, or replace null, or clear the field.
+        // Without an argument, a command may build a cache from other fields, note their change, replace null, or clear the field.
         var takesArgument = stored.Exists(v => IsOfArgument(v, trace));
-        if (!takesArgument && Stored(FollowFields(method, key), key).Exists(static v => v.Source == OtherField.Source))
+        var byFields = FollowFields(method, key);
+        if (!takesArgument && (byFields.Mutated.Any(k => k != key) || Stored(byFields, key).Exists(v => v.Source == OtherField.Source)))
         {
             return false;
         }
@@ -135,17 +146,13 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
     /// <summary>Whether a question changes the field while it stores something that it computes from other fields.</summary>
     private bool Refills(IMethodSymbol method, string key)
     {
-        if (method.MethodKind == MethodKind.Constructor || IsCommand(method))
-        {
-            return false;
-        }
-
         var (byArguments, byFields) = (Follow(method, key), FollowFields(method, key));
-        return Stored(byArguments, key) is { Count: > 0 } stored && !stored.Exists(v => IsOfArgument(v, byArguments))
+        var isQuestion = method.MethodKind != MethodKind.Constructor && !IsCommand(method, byArguments);
+        return isQuestion && Stored(byArguments, key) is { Count: > 0 } stored && !stored.Exists(v => IsOfArgument(v, byArguments))
             && byFields.Stores.Select(static s => s.Value).Concat(Stored(byFields, key)).Any(static v => v.Source == OtherField.Source);
     }
 
-    private bool IsCommand(IMethodSymbol method) => ResultOf(method) is not { } result || IsSame(result, type);
+    private static bool IsCommand(IMethodSymbol method, Trace trace) => ResultOf(method) is null || trace.Result == Value.This;
 
     private bool StartsNonZero(IFieldSymbol field) =>
         field.Type.IsValueType && IsSame(Symbols.WithoutNullable(field.Type), field.Type) && Value.KeyOf(field) is var key
