@@ -33,4 +33,7 @@ public enum MemberTraits
 
     /// <summary>It may be a view of other members, so it's set after them.</summary>
     SetLast = 128,
+
+    /// <summary>Its constructor or setter may change the value. The receiver then stores the value that was sent.</summary>
+    Corrected = 256,
 }

@@ -25,6 +25,8 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
 
     internal MemberLayout Layout => _layout;
 
+    internal bool CorrectsMembers => Array.Exists(_layout.Members, static m => m.Traits.HasFlag(MemberTraits.Corrected));
+
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value) => Write(ref writer, value, firstEntry: null);
 

@@ -261,7 +261,9 @@ internal sealed class FormBuilder(ILogger logger)
         var input = new ObjectInput(shape, logger);
         var members = SchemaBuilder.ListMembers(shape).ToList();
         form.Members = new MemberIndex([.. members.Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
-        form.Complete = input.FindCompletion(form.Members.All, [.. members.Select(static m => m.Property.PropertyType)]);
+        var all = form.Members.All;
+        form.Complete = input.FindCompletion(
+            all, () => [.. members.Select((m, i) => new MemberValue(m.Property, all[i].Declaration, m.IsNotNull))]);
         return form;
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
 using PolyType;
 using PolyType.Abstractions;
@@ -6,7 +7,7 @@ using RpcNet.Messages;
 
 namespace RpcNet.AspNetCore.Json;
 
-/// <summary>Decides what becomes of the members of one type that an HTTP caller can't set.</summary>
+/// <summary>Decides which members of one type an HTTP caller can set, and how the object is built from them.</summary>
 internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger)
 {
     private readonly SettableMembers _settable = new(shape.Type);
@@ -22,27 +23,33 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
         .Where(static p => p.Kind == ParameterKind.MethodParameter)
         .Select(p => FormBuilder.FindDeclaration(Type, p.Name)?.Name ?? p.Name);
 
+    /// <summary>Whether the type has code that System.Text.Json runs, and that RpcNet's receiver may skip or undo.</summary>
+    private bool HasCodeForInput => Type.IsAssignableTo(typeof(IJsonOnDeserializing)) || Type.IsAssignableTo(typeof(IJsonOnDeserialized))
+        || shape.Invoke(new CorrectionFinder()) is true;
+
     public bool CanSet(IPropertyShape property) => CanSet(property.Name);
 
-    /// <summary>Returns what must happen before RpcNet creates the object with its own choice of constructor; usually nothing.</summary>
+    /// <summary>Returns what makes a request give the object that System.Text.Json would build; null if it does so anyway.</summary>
     /// <param name="members">The members of the object's form.</param>
-    /// <param name="types">Their types.</param>
-    public ObjectForm.Completion? FindCompletion(JsonMember[] members, ITypeShape[] types)
+    /// <param name="createAccess">Gives access to their values.</param>
+    public ObjectForm.Completion? FindCompletion(JsonMember[] members, Func<MemberValue[]> createAccess)
     {
-        if (_isOpen || Array.TrueForAll(members, static m => m.OnIgnored is null))
+        if (_isOpen)
         {
             return null;
         }
 
-        if (_settable.Constructor is not { } constructor)
+        var constructor = _settable.Constructor;
+        if (constructor is null && !(Type.IsValueType && !OwnParameters.Any()))
         {
-            var isPlainStruct = Type.IsValueType && !OwnParameters.Any();
-            var refusal = $"{Type.Name} has members that can't be set, and no constructor for JSON. It needs [JsonConstructor].";
-            return isPlainStruct ? null : (_, position, payload) => throw payload.Error(position, refusal);
+            var isGuarded = HasCodeForInput || Array.Exists(members, static m => m.OnIgnored is not null);
+            var refusal = $"{Type.Name} guards its members, and has no constructor for JSON. It needs [JsonConstructor].";
+            return isGuarded ? (_, position, payload) => throw payload.Error(position, refusal) : null;
         }
 
-        var names = constructor.GetParameters().Select(static p => p.Name!).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return names.SetEquals(OwnParameters) ? null : new JsonConstruction(constructor, members, types).Complete;
+        var names = (constructor?.GetParameters() ?? []).Select(static p => p.Name!).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var isBuiltAlike = names.SetEquals(OwnParameters) && !HasCodeForInput;
+        return isBuiltAlike ? null : new JsonConstruction(shape, constructor, members, createAccess()).Complete;
     }
 
     /// <inheritdoc cref="JsonMember.OnIgnored"/>
@@ -70,4 +77,10 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
         "An HTTP request has a value for {Type}.{Member}, which HTTP callers can't set. To accept it, add [JsonInclude], [JsonConstructor] "
         + "or [JsonObjectCreationHandling(Populate)]. To ignore it silently, add [JsonIgnore(Condition = WhenReading)]")]
     private static partial void LogIgnored(ILogger logger, string type, string member);
+
+    private sealed class CorrectionFinder : ITypeShapeFunc
+    {
+        public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null) =>
+            MessageRegistry.FindAs<ObjectCodec<T>>(typeof(T))?.CorrectsMembers;
+    }
 }

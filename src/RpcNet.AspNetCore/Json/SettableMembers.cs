@@ -13,6 +13,8 @@ namespace RpcNet.AspNetCore.Json;
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only MapRpcService leads here, and it warns.")]
 internal sealed class SettableMembers(Type type)
 {
+    private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
     /// <summary>The constructor that System.Text.Json calls; null if it finds none.</summary>
     public ConstructorInfo? Constructor { get; } = FindConstructor(type);
 
@@ -49,11 +51,15 @@ internal sealed class SettableMembers(Type type)
     /// </remarks>
     private static ConstructorInfo? FindConstructor(Type type)
     {
-        var all = type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        var all = type.GetConstructors(Instance);
         var open = Array.FindAll(all, static c => c.IsPublic);
         return Array.Find(all, static c => c.IsDefined(typeof(JsonConstructorAttribute)))
             ?? Array.Find(open, static c => c.GetParameters().Length == 0)
-            ?? (open is [var only] ? only : Array.Find(open, static c => c.IsDefined(typeof(ConstructorShapeAttribute))));
+            ?? (open is [var only] && CanCall(only) ? only : Array.Find(open, static c => c.IsDefined(typeof(ConstructorShapeAttribute))));
+
+        // Only a member can give a parameter its value.
+        bool CanCall(ConstructorInfo constructor) => Array.TrueForAll(
+            constructor.GetParameters(), p => p.HasDefaultValue || type.GetMember(p.Name!, Instance | BindingFlags.IgnoreCase).Length > 0);
     }
 
     /// <summary>Whether the application lets JSON fill the collection or object that a member already holds.</summary>

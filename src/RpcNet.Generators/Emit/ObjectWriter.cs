@@ -193,6 +193,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             member.Getter is null ? "NotWritten" : null,
             Restorer.IsSetFirst(member) ? "SetFirst" : null,
             member.MayBeView ? "SetLast" : null,
+            member.Correction is not null ? "Corrected" : null,
             type.IsProtobuf && member.Type.Symbol.IsReferenceType ? "NilIsMissing" : null,
             member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
                 && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,

@@ -1,0 +1,281 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using AspNetCore.Tests.GrpcAndHttp.Conversion;
+using Nerdbank.MessagePack;
+
+namespace AspNetCore.Tests.GrpcAndHttp.Http.SideBySide;
+
+/// <summary>A service gets the object that System.Text.Json builds from the request, whatever the type's own code does.</summary>
+public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassFixture<ConstructionTests.Fixture>
+{
+    [Theory]
+    [InlineData("entity", """{"name":"a"}""")]
+    [InlineData("entity", """{"name":"a","quantity":3}""")]
+    [InlineData("entity", """{"name":"a","quantity":-1}""")]
+    [InlineData("entity", """{"name":" ","isActive":false}""")]
+    [InlineData("marked", """{"age":7}""")]
+    [InlineData("marked", """{"age":-1}""")]
+    [InlineData("hidden", """{"name":"a","limit":900}""")]
+    [InlineData("line", """{"price":10,"quantity":3,"total":1}""")]
+    [InlineData("line", """{"price":10,"quantity":-1}""")]
+    [InlineData("line", """{"price":10,"title":"A","slug":"b"}""")]
+    [InlineData("line", """{"price":10,"slug":"b","title":"A"}""")]
+    [InlineData("login", """{"password":"x"}""")]
+    [InlineData("pin", """{"code":"x"}""")]
+    [InlineData("notified", """{"count":2}""")]
+    [InlineData("size", """{"width":2}""")]
+    [InlineData("converted", """{"code":"7"}""")]
+    [InlineData("injected", """{"name":"a"}""")]
+    public async Task Request_GivesTheObjectOfSystemTextJson(string member, string value)
+    {
+        var json = $$"""{"{{member}}":{{value}}}""";
+        var expected = member switch
+        {
+            // System.Text.Json can't read these. They have no code that a caller could bypass.
+            "converted" => (200, "7 True"),
+            "injected" => (200, "a"),
+            _ => Read(json),
+        };
+
+        foreach (var door in new[] { doors.Deployment.Worker, doors.Deployment.Front })
+        {
+            var (status, body) = await ShelfFixture.PostAsync(door, "Show", $$"""{"value":{{json}}}""", "doors.v1.Built");
+
+            Assert.Equal(expected, (status, status == 200 ? JsonElement.Parse(body).GetString() : null));
+        }
+    }
+
+    [Fact]
+    public async Task Request_NearTheSizeLimit_IsAccepted()
+    {
+        var name = new string('a', (4 << 20) - 1000);
+        var json = JsonSerializer.Serialize(new { value = new { entity = new { name } } });
+
+        var (status, body) = await ShelfFixture.PostAsync(doors.Deployment.Worker, "Measure", json, "doors.v1.Built");
+
+        Assert.Equal((200, $"{name.Length}"), (status, body));
+    }
+
+    private static (int, string?) Read(string json)
+    {
+        try
+        {
+            return (200, $"{JsonSerializer.Deserialize<Built>(json, JsonSerializerOptions.Web)}");
+        }
+        catch (ArgumentException)
+        {
+            return (400, null);
+        }
+    }
+
+    public sealed class Fixture : IAsyncLifetime
+    {
+        internal Deployment Deployment { get; } = new()
+        {
+            Serve = static rpc => rpc.AddService<IBuilt, Service>(),
+            MapWorker = static app => app.MapRpcService<IBuilt>(),
+            ConfigureFront = static builder => builder.Services.AddRpcClient<IBuilt>(Deployment.Target),
+            MapFront = static app => app.MapRpcService<IBuilt>(),
+        };
+
+        public async ValueTask InitializeAsync() => await Deployment.StartAsync();
+
+        public ValueTask DisposeAsync() => Deployment.DisposeAsync();
+    }
+
+    private sealed class Service : IBuilt
+    {
+        public Task<string> Show(Built value) => Task.FromResult($"{value}{value.Injected?.Name}");
+
+        public Task<int> Measure(Built value) => Task.FromResult(value.Entity!.Name!.Length);
+    }
+}
+
+[RpcService("doors.v1.Built")]
+public interface IBuilt
+{
+    Task<string> Show(Built value);
+
+    Task<int> Measure(Built value);
+}
+
+#pragma warning disable RPCNET039 // These types change their values on purpose.
+
+public sealed class Built
+{
+    public BuiltEntity? Entity { get; set; }
+
+    public BuiltMarked? Marked { get; set; }
+
+    public BuiltHidden? Hidden { get; set; }
+
+    public BuiltLine? Line { get; set; }
+
+    public BuiltLogin? Login { get; set; }
+
+    public BuiltPin? Pin { get; set; }
+
+    public BuiltNotified? Notified { get; set; }
+
+    public BuiltSize? Size { get; set; }
+
+    public BuiltConverted? Converted { get; set; }
+
+    public BuiltInjected? Injected { get; set; }
+
+    public override string ToString() => $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}";
+}
+
+public sealed class BuiltEntity
+{
+    public BuiltEntity(string? name, int quantity = 1)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(quantity);
+        (Name, Quantity, IsActive) = (string.IsNullOrWhiteSpace(name) ? null : name, quantity, true);
+    }
+
+    private BuiltEntity()
+    {
+    }
+
+    public string? Name { get; private set; } = "unnamed";
+
+    public int Quantity { get; private set; }
+
+    public bool IsActive { get; set; }
+
+    public override string ToString() => $"{Name ?? "null"} {Quantity} {IsActive}";
+}
+
+public sealed class BuiltMarked
+{
+    public BuiltMarked()
+    {
+    }
+
+    [JsonConstructor]
+    public BuiltMarked(int age)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(age);
+        Age = age;
+    }
+
+    public int Age { get; set; }
+
+    public override string ToString() => $"{Age}";
+}
+
+public sealed class BuiltHidden(string name, int limit)
+{
+    [JsonConstructor]
+    public BuiltHidden(string name)
+        : this(name, 100)
+    {
+    }
+
+    public string Name { get; } = name;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenReading)]
+    public int Limit { get; } = limit;
+
+    public override string ToString() => $"{Name} {Limit}";
+}
+
+public sealed class BuiltLine
+{
+    public BuiltLine(decimal price) => (Price, Quantity) = (price, 1);
+
+    private BuiltLine()
+    {
+    }
+
+    public decimal Price { get; private set; }
+
+    public int Quantity
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(value);
+            (field, Total) = (value, Price * value);
+        }
+    }
+
+    public decimal Total { get; private set; }
+
+    public string Title { get; set => (field, Slug) = (value, value.ToLowerInvariant()); } = "";
+
+    public string Slug { get; set; } = "";
+
+    public override string ToString() => $"{Quantity} {Total} {Title} {Slug}";
+}
+
+public sealed class BuiltLogin(string password)
+{
+    public string Password { get; } = "hash:" + password;
+
+    public override string ToString() => Password;
+}
+
+public sealed class BuiltPin
+{
+    public string Code { get; set => field = "hash:" + value; } = "";
+
+    public override string ToString() => Code;
+}
+
+public sealed class BuiltNotified : IJsonOnDeserializing, IJsonOnDeserialized
+{
+    public int Count { get; set; }
+
+    public int Before { get; private set; }
+
+    public int After { get; private set; }
+
+    public void OnDeserializing() => Before = Count + 1;
+
+    public void OnDeserialized() => After = Count + 1;
+
+    public override string ToString() => $"{Before} {After}";
+}
+
+public struct BuiltSize(string text)
+{
+    public int Width { get; set; } = text.Length;
+
+    public override readonly string ToString() => $"{Width}";
+}
+
+public sealed class BuiltConverted
+{
+    public BuiltConverted(int code) => (Code, IsBuilt) = (code, true);
+
+    private BuiltConverted()
+    {
+    }
+
+    [MessagePackConverter(typeof(TextConverter))]
+    public int Code { get; private set; }
+
+    public bool IsBuilt { get; private set; }
+
+    public override string ToString() => $"{Code} {IsBuilt}";
+
+    public sealed class TextConverter : MessagePackConverter<int>
+    {
+        public override int Read(ref MessagePackReader reader, SerializationContext context) => reader.ReadString()![0] - '0';
+
+        public override void Write(ref MessagePackWriter writer, in int value, SerializationContext context) => writer.Write($"{value}");
+    }
+}
+
+public sealed class BuiltInjected
+{
+    public BuiltInjected(TimeProvider time) => Name = $"{time.GetUtcNow()}";
+
+    private BuiltInjected()
+    {
+    }
+
+    public string Name { get; set; } = "";
+}
