@@ -46,7 +46,10 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
             return false;
         }
 
-        var entries = _methods.FindAll(m => !m.IsStatic && IsEntry(m));
+        // A method may keep notes for itself, such as a buffer or a flag, in a field that it comes back to and that no other one uses.
+        var users = _methods.FindAll(m => m.MethodKind != MethodKind.Constructor && CountUses(m, key) > 0);
+        var keeper = users.Count == 1 && CountUses(users[0], key) > 1 ? users[0] : null;
+        var entries = _methods.FindAll(m => !m.IsStatic && IsEntry(m) && !IsSame(m, keeper));
         return IsOpenToOthers(field)
             || entries.Exists(m => Follow(m, key).State[key] == Argument)
             || ((entries.Exists(m => Sets(m, field)) || _methods.Exists(m => m.IsStatic && Writes(m, key)))
@@ -76,11 +79,16 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
 
     /// <summary>Whether the type or its items can't be sent, like a logger, a delegate or a Lazy. Such a field may hold no data.</summary>
     private static bool IsService(ITypeSymbol held) =>
-        (CollectionForm.Of(held)?.Element ?? held) is INamedTypeSymbol { IsReferenceType: true } item && CollectionForm.Of(item) is null
+        Symbols.WithoutNullable(CollectionForm.Of(held)?.Element ?? held) is INamedTypeSymbol { TypeKind: not TypeKind.Enum } item
+        && CollectionForm.Of(item) is null
         && (FrameworkTypes.Contains(item)
             ? !(FrameworkTypes.IsScalar(item.ToDisplayString(Symbols.Readable))
                 || FrameworkTypes.IsTransparent(item) || FrameworkTypes.IsTuple(item))
-            : item.TypeKind == TypeKind.Delegate || (item.IsAbstract && !DerivedTypes.AreNamed(item)));
+            : item.IsReferenceType && !DerivedTypes.AreNamed(item) && (item.IsAbstract || !ShowsData(item)));
+
+    private static bool ShowsData(INamedTypeSymbol item) => Storage.Hierarchy(item).Where(static t => !FrameworkTypes.Contains(t))
+        .SelectMany(static t => t.GetMembers())
+        .Any(static m => m is IPropertySymbol or IFieldSymbol && m is { IsStatic: false, DeclaredAccessibility: Accessibility.Public });
 
     /// <summary>Other classes or serializers can write such a field without a method of its own class.</summary>
     private bool IsOpenToOthers(IFieldSymbol field) =>
@@ -92,6 +100,9 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
     private bool IsUsable(ISymbol member) => types.IsOfPackage(member.ContainingType)
         ? member.DeclaredAccessibility == Accessibility.Public
         : member.DeclaredAccessibility != Accessibility.Private || member is IMethodSymbol { ExplicitInterfaceImplementations.IsEmpty: false };
+
+    private int CountUses(IMethodSymbol method, string key) =>
+        types.Bodies.Of(method)?.Count(step => step.Symbol is IFieldSymbol field && Value.KeyOf(field) == key) ?? 0;
 
     private bool HasOtherState(IFieldSymbol field) => Storage.Fields(type).Any(f => !IsSame(f, field));
 
