@@ -10,4 +10,7 @@ internal interface IUnionCodec
 
     /// <summary>The type as which a value with an unknown tag is read; null if such a value is refused.</summary>
     Type? FallbackType { get; }
+
+    /// <summary>The codec of the base type's own members; null if the type is abstract.</summary>
+    IObjectCodec? BaseCodec { get; }
 }

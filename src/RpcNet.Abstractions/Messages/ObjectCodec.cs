@@ -11,7 +11,7 @@ namespace RpcNet.Messages;
 /// <summary>The base of the codecs for classes, structs and tuples. For generated code only.</summary>
 /// <typeparam name="T">The type.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ObjectCodec<T> : MessageCodec<T>
+public abstract class ObjectCodec<T> : MessageCodec<T>, IObjectCodec
 {
     private readonly MemberLayout _layout;
     private readonly Type? _openType = typeof(T).IsSealed ? null : typeof(T);
@@ -25,7 +25,13 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
 
     internal MemberLayout Layout => _layout;
 
-    internal bool CorrectsMembers => Array.Exists(_layout.Members, static m => m.Traits.HasFlag(MemberTraits.Corrected));
+    bool IObjectCodec.CorrectsMembers => Array.Exists(_layout.Members, static m => m.Traits.HasFlag(MemberTraits.Corrected));
+
+    object IObjectCodec.ReadObject(ReadOnlyMemory<byte> members)
+    {
+        var reader = new MessageReader(members);
+        return Read(ref reader)!;
+    }
 
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value) => Write(ref writer, value, firstEntry: null);

@@ -27,6 +27,8 @@ public sealed class UnionCodec<T>(MessageCodec<T>? own) : MessageCodec<T>, IUnio
 
     Type? IUnionCodec.FallbackType => _fallback?.Type;
 
+    IObjectCodec? IUnionCodec.BaseCodec => own as IObjectCodec;
+
     private ITypeShape<T> CasesShape => _casesShape ??= new SourceGenUnionTypeShape<T>
     {
         Provider = MessageShapes.Provider,

@@ -26,15 +26,29 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
 
     public bool CanGet => _get is not null;
 
-    /// <summary>False for a collection that the receiver fills.</summary>
-    public bool CanSet => declaration is PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false };
-
     public object? Get(object owner) => _get!(owner);
 
-    public void Set(object owner, object? value)
+    /// <summary>Runs the member's setter. A member without one is populated.</summary>
+    /// <returns>The value that the setter got; null for a member that's populated.</returns>
+    public object? Set(object owner, ReadOnlyMemory<byte> bytes)
     {
-        (declaration as FieldInfo)?.SetValue(owner, value);
-        (declaration as PropertyInfo)?.SetValue(owner, value, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+        object? value = null;
+        if (declaration is PropertyInfo { CanWrite: true } settable)
+        {
+            value = Read(bytes);
+            settable.SetValue(owner, value, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+        }
+        else if (declaration is FieldInfo { IsInitOnly: false } field)
+        {
+            value = Read(bytes);
+            field.SetValue(owner, value);
+        }
+        else
+        {
+            property.Accept(new Population(owner, bytes, () => Read(bytes)));
+        }
+
+        return value;
     }
 
     /// <param name="bytes">The value's MessagePack.</param>

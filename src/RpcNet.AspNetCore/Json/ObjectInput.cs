@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
-using PolyType;
 using PolyType.Abstractions;
 using RpcNet.JsonForms;
 using RpcNet.Messages;
@@ -16,6 +15,8 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
     private readonly bool _isOpen = MessageRegistry.FindAs<IProtobufCodec>(shape.Type) is not null
         || shape.Type.Namespace?.Split('.')[0] == "System";
 
+    private readonly IObjectCodec? _receiver = MessageRegistry.FindAs<IObjectCodec>(shape.Type) ?? MessageShapes.UnionOf(shape.Type)?.BaseCodec;
+
     public Type Type => shape.Type;
 
     /// <summary>The members that RpcNet passes to a constructor, by their names in C#.</summary>
@@ -25,7 +26,7 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
 
     /// <summary>Whether the type has code that System.Text.Json runs, and that RpcNet's receiver may skip or undo.</summary>
     private bool HasCodeForInput => Type.IsAssignableTo(typeof(IJsonOnDeserializing)) || Type.IsAssignableTo(typeof(IJsonOnDeserialized))
-        || shape.Invoke(new CorrectionFinder()) is true;
+        || _receiver is { CorrectsMembers: true };
 
     public bool CanSet(IPropertyShape property) => CanSet(property.Name);
 
@@ -48,8 +49,14 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
         }
 
         var names = (constructor?.GetParameters() ?? []).Select(static p => p.Name!).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var isBuiltAlike = names.SetEquals(OwnParameters) && !HasCodeForInput;
-        return isBuiltAlike ? null : new JsonConstruction(shape, constructor, members, createAccess()).Complete;
+        names.SymmetricExceptWith(OwnParameters);
+        if (names.Count == 0 && !HasCodeForInput)
+        {
+            return null;
+        }
+
+        var access = createAccess();
+        return new JsonConstruction(shape, constructor, members, access, new(_receiver, members, access, names)).Complete;
     }
 
     /// <inheritdoc cref="JsonMember.OnIgnored"/>
@@ -77,10 +84,4 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
         "An HTTP request has a value for {Type}.{Member}, which HTTP callers can't set. To accept it, add [JsonInclude], [JsonConstructor] "
         + "or [JsonObjectCreationHandling(Populate)]. To ignore it silently, add [JsonIgnore(Condition = WhenReading)]")]
     private static partial void LogIgnored(ILogger logger, string type, string member);
-
-    private sealed class CorrectionFinder : ITypeShapeFunc
-    {
-        public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null) =>
-            MessageRegistry.FindAs<ObjectCodec<T>>(typeof(T))?.CorrectsMembers;
-    }
 }

@@ -60,14 +60,17 @@ internal sealed record MemberForm(Promise Promise, string Declaration, string Ch
         new(Promise.ArrivesFromSource, "private $T _$m; public $T $M => _$m;", "_$m = $V;"),
         new(Promise.ArrivesFromSource, "private $T x$m; public $T $M { get => x$m; private set => x$m = value; }", "$M = $V;"),
         new(Promise.ArrivesFromSource, "private long x$m; public long $M { get => x$m - 273; set => x$m = value + 273; }", "$M = r.Next();"),
-        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = $m * 2;", Fixed: "int"),
-        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = $\"id-{$m}\";", Fixed: "string"),
-        new(Promise.Arrives, "public int $M { get; set => field += value + 1; }", "$M = 3; $M = 4;"),
-        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = Any.Hash($m);", Fixed: "string"),
+        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = $m * 2;", Fixed: "int") { Transforms = true },
+        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = $\"id-{$m}\";", Fixed: "string") { Transforms = true },
+        new(Promise.Arrives, "public int $M { get; set => field += value + 1; }", "$M = 3; $M = 4;") { Transforms = true },
+        new(Promise.Arrives, "public $T $M { get; }", Constructor: "$M = Any.Hash($m);", Fixed: "string") { Transforms = true },
         new(Promise.None, "private $T _$m; public $T Get$M() => _$m;", "_$m = $V;"),
         new(Promise.None, "private int _$m; public int $M => _$m * 2;", "_$m = r.Next();"),
         new(Promise.None, "internal $T $M { get; set; } public $T Get$M() => $M;", "$M = $V;"),
         new(Promise.None, "public $T $M { private get; set; }", "$M = $V;"),
         new(Promise.None, "[System.Text.Json.Serialization.JsonIgnore] public $T $M { get; private set; }", "$M = $V;"),
     ];
+
+    /// <summary>Whether its constructor or setter also changes a value that has passed it before.</summary>
+    public bool Transforms { get; init; }
 }

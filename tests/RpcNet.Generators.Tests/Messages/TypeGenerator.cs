@@ -21,6 +21,9 @@ internal sealed class TypeGenerator(int seed, Promise weakest)
 
     public List<(string Name, string Source, Promise Promise)> Types { get; } = [];
 
+    /// <summary>The types that have, or contain, a member with <see cref="MemberForm.Transforms"/>.</summary>
+    public HashSet<string> Transforming { get; } = [];
+
     /// <summary>Uses each value type, container and form at least once, and then mixes them.</summary>
     public TypeGenerator Generate(int mixed)
     {
@@ -86,6 +89,10 @@ internal sealed class TypeGenerator(int seed, Promise weakest)
         Body(parts[inherited..], $"{access} {name}({List(parts, p => p.Parameter)}){chain}", "Change", inherited > 0 ? "ChangeBase();" : "");
         source.AppendLine($"public static {name} Make() {{ var value = new {name}({List(parts, p => p.Value)}); value.Change(); return value; }} }}");
         Types.Add((name, source.ToString(), members.Max(m => m.Form.Promise)));
+        if (members.Any(m => m.Form.Transforms || Transforming.Any(other => m.Sample.Value.Contains($"{other}.Make()"))))
+        {
+            Transforming.Add(name);
+        }
 
         void Body(List<Part> own, string constructor, string change, string first) => source
             .AppendLine($"private static readonly Random r = new({_random.Next()});")

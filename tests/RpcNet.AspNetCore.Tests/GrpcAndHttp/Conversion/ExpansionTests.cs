@@ -19,6 +19,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "optional":[#{}#] """,
         """ "hidden":[#{}#] """,
         """ "initialized":[#{}#] """,
+        """ "titled":[#{}#] """,
         """ "nested":[#[{},{}]#] """,
         """ "byKey":{#"$":{}#} """,
         """ "maps":[#{}#] """,

@@ -41,6 +41,13 @@ public sealed class GeneratedTypeTests(GeneratedTypes generated, ITestOutputHelp
             }
 
             Assert.True(answer.Status == 204, $"{json}: {answer.Body}");
+
+            // A request is input, so a constructor that hashes its argument does so again. ConstructionTests has these types.
+            if (generated.Generator.Transforming.Contains(name))
+            {
+                return false;
+            }
+
             Assert.Equal(sent, StateOfLast());
             return true;
         });

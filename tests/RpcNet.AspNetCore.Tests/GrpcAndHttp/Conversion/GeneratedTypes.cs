@@ -23,8 +23,9 @@ public sealed class GeneratedTypes : IAsyncLifetime
     /// <summary>The value that the service has last made or taken.</summary>
     public object Last => _service.GetField("Last")!.GetValue(null)!;
 
-    internal List<(string Name, string Source, Promise Promise)> Types { get; } =
-        new TypeGenerator(Seed, Promise.Arrives).Generate(mixed: 5).Types;
+    internal TypeGenerator Generator { get; } = new TypeGenerator(Seed, Promise.Arrives).Generate(mixed: 5);
+
+    internal List<(string Name, string Source, Promise Promise)> Types => Generator.Types;
 
     internal Site Site { get; private set; } = null!;
 

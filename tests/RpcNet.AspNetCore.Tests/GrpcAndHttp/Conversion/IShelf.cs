@@ -175,6 +175,8 @@ public sealed class Many
 
     public List<BlankPage>? Pages { get; set; }
 
+    public List<TitledPage>? Titled { get; set; }
+
     public List<List<Wide>>? Nested { get; set; }
 
     public Dictionary<int, Wide>? ByKey { get; set; }
@@ -218,6 +220,14 @@ public sealed record Hidden([property: JsonIgnore, PropertyShape] Wide Secret);
 public sealed class BlankPage
 {
     public byte[] Pixels { get; set; } = new byte[8192];
+}
+
+/// <summary>Its setter makes the HTTP door build each object while it converts the JSON.</summary>
+public sealed class TitledPage
+{
+    public byte[] Pixels { get; set; } = new byte[8192];
+
+    public string Title { get; set => field = value.Trim(); } = "";
 }
 
 public sealed class Initialized

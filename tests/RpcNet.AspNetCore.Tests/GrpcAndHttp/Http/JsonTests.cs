@@ -124,8 +124,8 @@ public sealed class JsonTests(StoreFixture store) : IClassFixture<StoreFixture>
         Assert.Contains(reason, (await store.CallAsync("Pay", json, 400)).GetProperty("errors").GetProperty("payment.$type")[0].GetString());
 
     [Theory]
-    [InlineData(-1, "Nobody is that young")]
-    [InlineData(201, "The value isn't valid.")]
+    [InlineData(-1, "extras.guarded: Nobody is that young")]
+    [InlineData(201, "extras.guarded: The value isn't valid.")]
     public async Task Constructor_ThatRefuses_ShowsOnlyWhatIsAboutTheValue(int age, string beginning) =>
         Assert.StartsWith(beginning, (await store.CallAsync("Show", $$"""{"extras":{"guarded":{"age":{{age}} } } }""", 400)).GetProperty("detail").GetString());
 

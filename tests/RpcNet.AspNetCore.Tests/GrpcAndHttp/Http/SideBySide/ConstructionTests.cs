@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using AspNetCore.Tests.GrpcAndHttp.Conversion;
@@ -26,6 +27,12 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [InlineData("size", """{"width":2}""")]
     [InlineData("converted", """{"code":"7"}""")]
     [InlineData("injected", """{"name":"a"}""")]
+    [InlineData("secret", """{"text":"x"}""")]
+    [InlineData("order", """{"lines":["b","a"],"prices":{"A":1},"ship":{"code":"x"}}""")]
+    [InlineData("order", """{"lines":["a","b","c"]}""")]
+    [InlineData("order", """{"lines":[]}""")]
+    [InlineData("base", """{"code":"x"}""")]
+    [InlineData("base", """{"$type":"derived","code":"x"}""")]
     public async Task Request_GivesTheObjectOfSystemTextJson(string member, string value)
     {
         var json = $$"""{"{{member}}":{{value}}}""";
@@ -39,10 +46,23 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
 
         foreach (var door in new[] { doors.Deployment.Worker, doors.Deployment.Front })
         {
-            var (status, body) = await ShelfFixture.PostAsync(door, "Show", $$"""{"value":{{json}}}""", "doors.v1.Built");
-
-            Assert.Equal(expected, (status, status == 200 ? JsonElement.Parse(body).GetString() : null));
+            Assert.Equal(expected, await ShowAsync(door, json));
         }
+    }
+
+    /// <summary>A front end makes an ordinary call with the object, so its worker runs every setter.</summary>
+    [Theory]
+    [InlineData("guarded", """{"name":" a "}""")]
+    [InlineData("guarded", """{"name":"a","quantity":0}""")]
+    [InlineData("guarded", """{"quantity":2,"size":500}""")]
+    [InlineData("guarded", """{"name":"a","change":{"name":" b "}}""")]
+    [InlineData("patch", """{"name":" a "}""")]
+    [InlineData("patch", """{"email":null}""")]
+    public async Task RequestForLocalService_WithoutAMember_DoesNotRunItsSetter(string member, string value)
+    {
+        var json = $$"""{"{{member}}":{{value}}}""";
+
+        Assert.Equal(Read(json), await ShowAsync(doors.Deployment.Worker, json));
     }
 
     [Fact]
@@ -54,6 +74,12 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
         var (status, body) = await ShelfFixture.PostAsync(doors.Deployment.Worker, "Measure", json, "doors.v1.Built");
 
         Assert.Equal((200, $"{name.Length}"), (status, body));
+    }
+
+    private static async Task<(int, string?)> ShowAsync(Site door, string json)
+    {
+        var (status, body) = await ShelfFixture.PostAsync(door, "Show", $$"""{"value":{{json}}}""", "doors.v1.Built");
+        return (status, status == 200 ? JsonElement.Parse(body).GetString() : null);
     }
 
     private static (int, string?) Read(string json)
@@ -123,7 +149,18 @@ public sealed class Built
 
     public BuiltInjected? Injected { get; set; }
 
-    public override string ToString() => $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}";
+    public BuiltGuarded? Guarded { get; set; }
+
+    public BuiltPatch? Patch { get; set; }
+
+    public BuiltSecret? Secret { get; set; }
+
+    public BuiltOrder? Order { get; set; }
+
+    public BuiltParent? Base { get; set; }
+
+    public override string ToString() =>
+        $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}{Guarded}{Patch}{Secret}{Order}{Base}";
 }
 
 public sealed class BuiltEntity
@@ -279,3 +316,81 @@ public sealed class BuiltInjected
 
     public string Name { get; set; } = "";
 }
+
+public sealed class BuiltGuarded
+{
+    public string Name { get; set => field = value.Trim(); } = "";
+
+    public int Quantity { get; set => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value)); }
+
+    public int Size { get; set => field = Math.Clamp(value, 1, 100); }
+
+    public Address Home { get; set; } = new();
+
+    public BuiltPatch? Change { get; set; }
+
+    public override string ToString() => $"{Name} {Quantity} {Size} {Home.Street ?? "null"} {Change}";
+
+    public sealed class Address
+    {
+        public string Street { get; init; } = null!;
+    }
+}
+
+public sealed class BuiltPatch
+{
+    public string? Name { get; set => (field, HasName) = (value?.Trim(), true); }
+
+    public string? Email { get; set => (field, HasEmail) = (value, true); }
+
+    [JsonIgnore]
+    [IgnoreDataMember]
+    public bool HasName { get; private set; }
+
+    [JsonIgnore]
+    [IgnoreDataMember]
+    public bool HasEmail { get; private set; }
+
+    public override string ToString() => $"{Name} {HasName} {HasEmail}";
+}
+
+public sealed class BuiltSecret
+{
+    public string Text { get; set => (field, IsLong) = ("hash:" + value, value.Length > 3); } = "";
+
+    public bool IsLong { get; private set; }
+
+    public override string ToString() => $"{Text} {IsLong}";
+}
+
+[JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+public sealed class BuiltOrder : IJsonOnDeserialized
+{
+    public List<string> Lines { get; } = [];
+
+    public Dictionary<string, int> Prices { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    public BuiltPin Ship { get; } = new();
+
+    public string Summary { get; private set; } = "";
+
+    public void OnDeserialized()
+    {
+        Lines.Sort(StringComparer.Ordinal);
+        Summary = Lines.Count is 1 or 2 ? $"{Prices.ContainsKey("a")} {Ship}" : throw new ArgumentException("An order has 1 or 2 lines.");
+    }
+
+    public override string ToString() => $"{string.Join(',', Lines)} {Prices.ContainsKey("a")} {Ship} {Summary}";
+}
+
+[JsonDerivedType(typeof(BuiltDerived), "derived")]
+public class BuiltParent
+{
+    public string Code { get; set => field = "hash:" + value; } = "";
+
+    public int Level { get; set; }
+
+    public override string ToString() => $"{GetType().Name} {Code}";
+}
+
+public sealed class BuiltDerived : BuiltParent;
