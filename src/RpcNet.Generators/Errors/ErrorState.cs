@@ -103,7 +103,7 @@ internal sealed class ErrorState
             : property.Name == "ParamName" && Symbols.Is(property.ContainingType, "System", "ArgumentException") ? "_paramName"
             : null;
         var isComputed = property is { IsOverride: true, Name: Message or "StackTrace" }
-            || (IsOwn(property) && !NamesInGetter(property).Intersect(LocalState).Except(_properties.Select(static p => p.Name)).Any());
+            || (IsOwn(property) && !LocalStateOf(property).Any());
         if (field is not null || !isComputed)
         {
             Add(new(property.Name, property.Type, property, field ?? property.Name, IsField: field is not null, IsPublic: true));
@@ -144,7 +144,8 @@ internal sealed class ErrorState
             Members.Remove(member);
             // A getter of another assembly may compute its value from the members that travel.
             var reason = "it isn't an auto-property, and has neither a setter nor a matching constructor parameter";
-            Losses.Add((member.Name, reason, () => IsOwn(member.Symbol)));
+            var sources = LocalStateOf((IPropertySymbol)member.Symbol);
+            Losses.Add((member.Name, reason, () => IsOwn(member.Symbol) && !sources.All(MayBeSetAgain)));
         }
     }
 
@@ -164,6 +165,24 @@ internal sealed class ErrorState
         {
             Losses.Add((reader.Name, reason, static () => false));
         }
+    }
+
+    /// <summary>The members of <see cref="LocalState"/> that a getter takes from its own exception.</summary>
+    private IEnumerable<string> LocalStateOf(IPropertySymbol property) => GetterNodes(property).Select(OwnMemberOf)
+        .OfType<string>().Intersect(LocalState).Except(_properties.Select(static p => p.Name));
+
+    /// <summary>Whether the constructor that the caller runs, or one that it may call, mentions a member of Exception.</summary>
+    private bool MayBeSetAgain(string localState)
+    {
+        if (_constructor is null || localState == "InnerException")
+        {
+            return false;
+        }
+
+        var callsSibling = NodesOf(_constructor).Any(static node => node.IsKind(SyntaxKind.ThisConstructorInitializer));
+        return Hierarchy(_type).Skip(callsSibling ? 0 : 1).SelectMany(static t => t.InstanceConstructors).Append(_constructor)
+            .SelectMany(NodesOf)
+            .Any(node => node.FirstAncestorOrSelf<ConstructorDeclarationSyntax>() is not null && OwnMemberOf(node) == localState);
     }
 
     private bool IsState(IFieldSymbol field) => new LossProof(new TypeTable(_compilation), _type, IsReceived).IsLost(field);
@@ -190,11 +209,21 @@ internal sealed class ErrorState
     /// <summary>"sku" for "&lt;sku&gt;P", the field of a primary constructor's parameter.</summary>
     private static string DeclaredName(ISymbol member) => member.Name.StartsWith("<", StringComparison.Ordinal) ? member.Name.Split('<', '>')[1] : member.Name;
 
-    private static IEnumerable<SyntaxNode> GetterNodes(IPropertySymbol property) =>
-        property.GetMethod!.DeclaringSyntaxReferences.SelectMany(static r => r.GetSyntax().DescendantNodes());
+    private static IEnumerable<SyntaxNode> NodesOf(IMethodSymbol method) =>
+        method.DeclaringSyntaxReferences.SelectMany(static r => r.GetSyntax().DescendantNodes());
+
+    private static IEnumerable<SyntaxNode> GetterNodes(IPropertySymbol property) => NodesOf(property.GetMethod!);
 
     private static List<string> NamesInGetter(IPropertySymbol property) =>
         [.. GetterNodes(property).OfType<IdentifierNameSyntax>().Select(static n => n.Identifier.ValueText)];
+
+    /// <summary>Returns "A" for A, this.A and base.A, and null for a member of anything else.</summary>
+    private static string? OwnMemberOf(SyntaxNode node) => node.Parent switch
+    {
+        MemberAccessExpressionSyntax { Expression: not InstanceExpressionSyntax } access when access.Name == node => null,
+        MemberBindingExpressionSyntax or NameColonSyntax or QualifiedNameSyntax => null,
+        _ => (node as IdentifierNameSyntax)?.Identifier.ValueText,
+    };
 
     private static bool IsPlainGetter(IPropertySymbol property) => GetterNodes(property).OfType<ExpressionSyntax>()
         .All(static e => e is IdentifierNameSyntax or ThisExpressionSyntax or MemberAccessExpressionSyntax { Expression: ThisExpressionSyntax });

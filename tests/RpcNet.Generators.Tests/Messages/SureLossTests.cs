@@ -189,12 +189,29 @@ public sealed class SureLossTests
     [Theory]
     [InlineData("class E(int percent) : Exception { public int Get() => percent; }", "RPCNET042")]
     [InlineData("class E : Exception { internal int Percent { get; set; } }", "RPCNET042")]
+    [InlineData("class E : Exception { public object? Hint => this.Data[1]; }", "RPCNET042")]
+    [InlineData("class E(string message) : Exception(message) { public int Code => HResult; }", "RPCNET042")]
+    [InlineData("class E : Exception { public E() { } public E(int a) => HResult = a; public int Code => HResult; }", "RPCNET042")]
     [InlineData("class E : Exception; class B { public Task A([Range(1, 99)] int a) => null!; } class S : B, IT;", "RPCNET044")]
     [InlineData("class E : Exception; class S : IT { Task IT.A([Range(1, 99)] int a) => null!; }", "RPCNET044")]
     public async Task ErrorOrRule_ThatHasNoEffect_IsAnError(string source, string id)
     {
         var diagnostics = await AnalyzeAsync("[RpcService(\"t\"), RpcError<E>] public interface IT { Task A(int a); }" + source);
         Assert.Equal(id, Assert.Single(diagnostics, static d => d.Severity == DiagnosticSeverity.Error).Id);
+    }
+
+    [Theory]
+    [InlineData("public record R(int Data); public class E(R r) : Exception { public R R => r; public int A => R.Data; }", null)]
+    [InlineData("public record R(int Data); public class E(R r) : Exception { public R R => r; public int? A => R?.Data; }", null)]
+    [InlineData("public enum K { Source } public class E(K k) : Exception { public K K => k; public bool A => K == K.Source; }", null)]
+    [InlineData("public class E : Exception { public E() => HResult = 42; public int Code => HResult; }", "RPCNET039")]
+    [InlineData("public class E : Exception { public E() : this(1) { } E(int a) => HResult = a; public int A => HResult; }", "RPCNET039")]
+    [InlineData("public class B : Exception { public B() => HResult = 1; } public class E : B { public int A => HResult; }", "RPCNET039")]
+    public async Task ErrorProperty_ThatTheCallerCanCompute_StopsNoBuild(string source, string? warning)
+    {
+        const string Service = "[RpcService(\"t\"), RpcError<E>] public interface IT { Task A(CancellationToken t); }";
+        var diagnostics = await AnalyzeAsync(Service + source);
+        Assert.Equal(warning, diagnostics.SingleOrDefault()?.Id);
     }
 
     [Theory]
