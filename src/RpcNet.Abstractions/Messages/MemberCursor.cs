@@ -79,6 +79,9 @@ public ref struct MemberCursor
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal readonly bool IsSeen(int index) => index < _inOrder || (index < Bits ? (_seen & (1UL << index)) != 0 : _seenBeyond?[index] == true);
 
+    /// <summary>HasFlag allocates until the code is optimized, and that would count toward an <see cref="AllocationLimit"/>.</summary>
+    private static bool Includes(MemberTraits traits, MemberTraits trait) => (traits & trait) != 0;
+
     private int Search(scoped ref MessageReader reader)
     {
         var expected = Position + 1;
@@ -88,7 +91,7 @@ public ref struct MemberCursor
             Position = _isArray ? Layout.Find(_entry) : Layout.HasKeys ? Layout.Find(reader.ReadInt32()) : Layout.Find(reader.ReadUtf8(), expected);
             _entry++;
             var ifNil = Position >= 0 && reader.NextCode == MessagePackCode.Nil ? Layout.Prefixes[Position].Traits : MemberTraits.None;
-            if (Position < 0 || ifNil.HasFlag(MemberTraits.NilIsMissing))
+            if (Position < 0 || Includes(ifNil, MemberTraits.NilIsMissing))
             {
                 HasUnknown |= Position < 0;
                 reader.Skip();
@@ -96,7 +99,7 @@ public ref struct MemberCursor
             }
 
             Mark();
-            if (ifNil.HasFlag(MemberTraits.RefusesNull) && !reader.IsLenient)
+            if (Includes(ifNil, MemberTraits.RefusesNull) && !reader.IsLenient)
             {
                 NullMembers.ThrowUnlessAllowed("The value");
             }
@@ -106,7 +109,7 @@ public ref struct MemberCursor
 
         for (Position = _inOrder; Position < Layout.Prefixes.Length; Position++)
         {
-            if (Layout.Prefixes[Position].Traits.HasFlag(MemberTraits.Required) && !IsSeen(Position) && !reader.IsLenient)
+            if (Includes(Layout.Prefixes[Position].Traits, MemberTraits.Required) && !IsSeen(Position) && !reader.IsLenient)
             {
                 throw new InvalidDataException("A required member is missing");
             }
