@@ -27,12 +27,6 @@ public abstract class ObjectCodec<T> : MessageCodec<T>, IObjectCodec
 
     bool IObjectCodec.CorrectsMembers => Array.Exists(_layout.Members, static m => m.Traits.HasFlag(MemberTraits.Corrected));
 
-    object IObjectCodec.ReadObject(ReadOnlyMemory<byte> members)
-    {
-        var reader = new MessageReader(members);
-        return Read(ref reader)!;
-    }
-
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value) => Write(ref writer, value, firstEntry: null);
 
@@ -70,6 +64,11 @@ public abstract class ObjectCodec<T> : MessageCodec<T>, IObjectCodec
         if (reader.TryReadNil())
         {
             return default!;
+        }
+
+        if (reader.NextCode == MessagePackCode.Map32 && BuiltObjects.Read(ref reader) is { } built)
+        {
+            return (T)built;
         }
 
         reader.Enter();

@@ -39,6 +39,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
     {
         body = body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
         using var buffer = new PooledBufferWriter { MaxPooledBytes = 4 << 20 };
+        using var built = new BuiltObjects();
         try
         {
             var payload = new PayloadWriter(body.IsEmpty ? NoArguments : body, JsonDialect.Http, buffer)
@@ -49,12 +50,12 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
             payload.Convert(_form.Read);
             T arguments;
             var before = GC.GetAllocatedBytesForCurrentThread();
-            using (new AllocationLimit(limit.MaxObjectBytes))
+            using (new AllocationLimit(limit.MaxObjectBytes - payload.BuiltBytes))
             {
                 arguments = marshaller.Read(MessagePackRpcSerializer.Default, buffer.WrittenMemory);
             }
 
-            var objectBytes = GC.GetAllocatedBytesForCurrentThread() - before;
+            var objectBytes = GC.GetAllocatedBytesForCurrentThread() - before + payload.BuiltBytes;
             if (isForwarded && payload.LeftOut >= FewMembers)
             {
                 buffer.Clear();

@@ -26,10 +26,13 @@ internal sealed class FormBuilder(ILogger logger)
 
     private static readonly byte[] Nil = [MessagePackCode.Nil];
 
-    private readonly Dictionary<(Type Type, bool IsUnion), JsonForm> _known = [];
+    private readonly Dictionary<(Type Type, bool IsUnion, bool IsReadByLibrary), JsonForm> _known = [];
 
     /// <summary>The shapes that are being built, each with the number of forms that were known when it began.</summary>
     private readonly HashSet<(Type Type, TypeShapeKind Kind, int Known)> _open = [];
+
+    /// <summary>Whether Nerdbank.MessagePack reads the current type, because it reads one around it.</summary>
+    private bool _isReadByLibrary;
 
     public NullabilityInfoContext Nullability { get; } = new();
 
@@ -136,12 +139,15 @@ internal sealed class FormBuilder(ILogger logger)
             throw new NotSupportedException("one of its types travels as a collection of itself");
         }
 
+        var wasReadByLibrary = _isReadByLibrary;
         try
         {
+            _isReadByLibrary |= shape.Invoke(new Typed(Typed.Question.IsReadByLibrary)) is true;
             return BuildResolved(shape, annotations);
         }
         finally
         {
+            _isReadByLibrary = wasReadByLibrary;
             _open.Remove(step);
         }
     }
@@ -172,7 +178,7 @@ internal sealed class FormBuilder(ILogger logger)
         {
             _ when MessageShapes.CodecOf<UntypedCodec>(shape) is not null => UntypedForm.Instance,
             _ when isOpaque => AnyForm.WithoutNull,
-            _ when _known.TryGetValue((shape.Type, shape is IUnionTypeShape), out var known) => known,
+            _ when _known.TryGetValue((shape.Type, shape is IUnionTypeShape, _isReadByLibrary), out var known) => known,
             IOptionalTypeShape optional => OrNull(Build(optional.ElementType, annotations), allowsNull: true),
             ISurrogateTypeShape surrogate => Build(surrogate.SurrogateType, annotations: null).NotNull,
             IEnumTypeShape => BuildEnum(shape.Type),
@@ -198,7 +204,7 @@ internal sealed class FormBuilder(ILogger logger)
     {
         if (canContainItself)
         {
-            _known[(shape.Type, shape is IUnionTypeShape)] = form;
+            _known[(shape.Type, shape is IUnionTypeShape, _isReadByLibrary)] = form;
         }
 
         return form;
@@ -258,7 +264,7 @@ internal sealed class FormBuilder(ILogger logger)
     {
         var form = Remember(shape, new ObjectForm { Type = shape.Type });
         form.Protobuf = MessageRegistry.FindAs<IProtobufCodec>(shape.Type)?.Fields;
-        var input = new ObjectInput(shape, logger);
+        var input = new ObjectInput(shape, _isReadByLibrary, logger);
         var members = SchemaBuilder.ListMembers(shape).ToList();
         form.Members = new MemberIndex([.. members.Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
         var all = form.Members.All;
@@ -345,6 +351,7 @@ internal sealed class FormBuilder(ILogger logger)
         public enum Question
         {
             IsAttributed,
+            IsReadByLibrary,
             LibraryForm,
             Default,
         }
@@ -352,6 +359,7 @@ internal sealed class FormBuilder(ILogger logger)
         public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null) => question switch
         {
             Question.IsAttributed => RpcAttributedTypes.Find<T>() is not null,
+            Question.IsReadByLibrary => MessageRegistry.Find<T>() is null or LibraryCodec<T>,
             Question.LibraryForm => new LibraryForm<T>((JsonConverter?)state),
             _ => Serialize(default(T)),
         };

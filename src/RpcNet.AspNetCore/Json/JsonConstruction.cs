@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using PolyType;
 using PolyType.Abstractions;
 using RpcNet.JsonForms;
 using RpcNet.Messages;
@@ -10,28 +9,31 @@ using RpcNet.Messages;
 namespace RpcNet.AspNetCore.Json;
 
 /// <summary>
-/// Builds an object from a request as System.Text.Json does, and sends its state. RpcNet's receiver restores a sender's object, so a
-/// request could otherwise bypass the code that checks, changes or completes the values.
+/// Builds an object from a request as System.Text.Json does, and hands it to the call. RpcNet's receiver restores a sender's object,
+/// so a request could otherwise bypass the code that checks, changes or completes the values.
 /// </summary>
 /// <param name="shape">The type.</param>
 /// <param name="constructor">The constructor for JSON; null for a struct that starts with its default value.</param>
 /// <param name="members">The members of the object's form.</param>
 /// <param name="access">Their values.</param>
-/// <param name="transfer">Sends the object's state.</param>
+/// <param name="isReadByLibrary">Whether Nerdbank.MessagePack reads the type. It can't take an object, so it gets the state.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "Only MapRpcService leads here, and it warns.")]
 internal sealed class JsonConstruction(
-    IObjectTypeShape shape, ConstructorInfo? constructor, JsonMember[] members, MemberValue[] access, StateTransfer transfer)
+    IObjectTypeShape shape, ConstructorInfo? constructor, JsonMember[] members, MemberValue[] access, bool isReadByLibrary)
 {
     /// <summary>A form is built in the scope of its contract, and used outside it.</summary>
     private readonly MessageScope? _scope = MessageScope.Current;
 
-    private readonly Parameter[] _parameters = Array.ConvertAll(constructor?.GetParameters() ?? [], p => new Parameter(
-        Array.FindIndex(members, m => m.CodeName.Equals(p.Name, StringComparison.OrdinalIgnoreCase)),
-        shape.Constructor?.Parameters.Select(static own => own.ParameterType).FirstOrDefault(type => type.Type == p.ParameterType),
-        p.HasDefaultValue));
+    private readonly Parameter[] _parameters =
+    [
+        .. from parameter in constructor?.GetParameters() ?? []
+           let member = Array.FindIndex(members, m => m.CodeName.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
+           let type = shape.Constructor?.Parameters.FirstOrDefault(own => own.ParameterType.Type == parameter.ParameterType)?.ParameterType
+           select new Parameter(member, member < 0 ? null : access[member].CreateReader(type), parameter.HasDefaultValue),
+    ];
 
     /// <inheritdoc cref="ObjectForm.Completion"/>
-    public void Complete(scoped Span<Range> values, long position, PayloadWriter payload)
+    public object? Complete(scoped Span<Range> values, long position, PayloadWriter payload)
     {
         for (var i = 0; i < members.Length; i++)
         {
@@ -44,8 +46,17 @@ internal sealed class JsonConstruction(
         using var entered = MessageScope.Enter(_scope);
         try
         {
-            var given = new object?[members.Length];
-            transfer.Write(Build(values.ToArray(), given, payload), given, values, payload);
+            var order = ListSetters(values);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var built = Build(values, order, payload);
+            if (isReadByLibrary)
+            {
+                WriteState(built, values, payload);
+                return null;
+            }
+
+            payload.BuiltBytes += GC.GetAllocatedBytesForCurrentThread() - before;
+            return built;
         }
         catch (Exception e) when (e is not (OutOfMemoryException or JsonInputException) && e.GetBaseException() is not ExpansionException)
         {
@@ -56,49 +67,94 @@ internal sealed class JsonConstruction(
 
     private static bool IsGiven(Range value) => !value.Equals(default);
 
-    private Parameter? FindParameter(int member) => Array.Find(_parameters, p => p.Member == member);
-
-    /// <param name="values">Where each member's value is.</param>
-    /// <param name="given">Receives the values that the constructor and the setters got.</param>
-    /// <param name="payload">The conversion.</param>
-    private object Build(Range[] values, object?[] given, PayloadWriter payload)
+    private Parameter? FindParameter(int member)
     {
-        using var limit = new AllocationLimit(payload.MaxObjectBytes);
-        var created = Create(values, given, payload);
-        (created as IJsonOnDeserializing)?.OnDeserializing();
-
-        // Setters run in the order of the request.
-        var settable = Enumerable.Range(0, members.Length).Where(i => IsGiven(values[i]) && FindParameter(i) is null);
-        foreach (var i in settable.OrderBy(i => values[i].Start.Value))
+        foreach (var parameter in _parameters)
         {
-            given[i] = access[i].Set(created, payload.Buffer.WrittenMemory[values[i]]);
-        }
-
-        (created as IJsonOnDeserialized)?.OnDeserialized();
-        return created;
-    }
-
-    private object Create(Range[] values, object?[] given, PayloadWriter payload)
-    {
-        var arguments = Array.ConvertAll(_parameters, static p => p.HasDefault ? Type.Missing : null);
-        foreach (var (index, (member, type, _)) in _parameters.Index())
-        {
-            if (member >= 0 && IsGiven(values[member]))
+            if (parameter.Member == member)
             {
-                given[member] = access[member].Read(payload.Buffer.WrittenMemory[values[member]], type);
-                arguments[index] = given[member];
+                return parameter;
             }
         }
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var created = constructor?.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)
+        return null;
+    }
+
+    /// <summary>Returns the members whose setters run, in the order of the request.</summary>
+    private IEnumerable<int> ListSetters(scoped Span<Range> values)
+    {
+        var byStart = new SortedList<int, int>();
+        for (var i = 0; i < members.Length; i++)
+        {
+            if (IsGiven(values[i]) && FindParameter(i) is null)
+            {
+                byStart.Add(values[i].Start.Value, i);
+            }
+        }
+
+        return byStart.Values;
+    }
+
+    private object Build(scoped Span<Range> values, IEnumerable<int> setters, PayloadWriter payload)
+    {
+        using var limit = new AllocationLimit(payload.MaxObjectBytes - payload.BuiltBytes);
+        var built = Create(values, payload);
+        (built as IJsonOnDeserializing)?.OnDeserializing();
+        foreach (var i in setters)
+        {
+            access[i].Set(ref built, payload.Buffer.WrittenMemory[values[i]]);
+        }
+
+        // A member that requests can't set may be required, so that a worker would refuse its null.
+        for (var i = 0; i < members.Length; i++)
+        {
+            if (members[i] is { IsRead: false, Substitute: { } empty } && access[i].LacksValue(built))
+            {
+                access[i].Set(ref built, empty);
+            }
+        }
+
+        (built as IJsonOnDeserialized)?.OnDeserialized();
+        return built;
+    }
+
+    private object Create(scoped Span<Range> values, PayloadWriter payload)
+    {
+        var arguments = Array.ConvertAll(_parameters, static p => p.HasDefault ? Type.Missing : null);
+        for (var i = 0; i < arguments.Length; i++)
+        {
+            var (member, read, hasDefault) = _parameters[i];
+            if (read is not null && IsGiven(values[member]))
+            {
+                arguments[i] = read(payload.Buffer.WrittenMemory[values[member]]);
+            }
+            else if (read is not null && !hasDefault && members[member].Substitute is { } empty)
+            {
+                arguments[i] = read(empty);
+            }
+        }
+
+        return constructor?.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)
             ?? RuntimeHelpers.GetUninitializedObject(shape.Type);
-        payload.ConstructedBytes += GC.GetAllocatedBytesForCurrentThread() - before;
-        return created;
+    }
+
+    private void WriteState(object built, scoped Span<Range> values, PayloadWriter payload)
+    {
+        var output = new BoundedWriter(payload.Buffer, payload.MaxBytes);
+        for (var i = 0; i < members.Length; i++)
+        {
+            // The reader would refuse the null of a member that nobody has set yet, such as an entity's navigation.
+            if (access[i].CanGet && !access[i].LacksValue(built))
+            {
+                var start = payload.Buffer.Count;
+                access[i].Write(output, access[i].Get(built));
+                values[i] = start..payload.Buffer.Count;
+            }
+        }
     }
 
     /// <param name="Member">The index of its member, or -1.</param>
-    /// <param name="Type">Its shape, if RpcNet's own constructor or a setter takes that type.</param>
+    /// <param name="Read">Reads its value; null without a member.</param>
     /// <param name="HasDefault">Whether it's optional.</param>
-    private sealed record Parameter(int Member, ITypeShape? Type, bool HasDefault);
+    private sealed record Parameter(int Member, Func<ReadOnlyMemory<byte>, object?>? Read, bool HasDefault);
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
@@ -22,39 +23,47 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
             ? new MessagePackSerializer { Converters = [(MessagePackConverter)Activator.CreateInstance(own.ConverterType)!] }
             : null);
 
-    public bool IsNotNull => isNotNull;
+    /// <summary>Whether the member is a collection whose setter has no code.</summary>
+    private readonly bool _storesCollection =
+        property is { HasSetter: true, PropertyType.Kind: TypeShapeKind.Enumerable or TypeShapeKind.Dictionary }
+        && (declaration as PropertyInfo)?.SetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) != false;
 
     public bool CanGet => _get is not null;
 
+    private Func<ReadOnlyMemory<byte>, object?> Read => field ??= CreateReader();
+
     public object? Get(object owner) => _get!(owner);
 
+    /// <summary>Whether the member is null, although it's declared without "?".</summary>
+    public bool LacksValue(object owner) => isNotNull && CanGet && Get(owner) is null;
+
     /// <summary>Runs the member's setter. A member without one is populated.</summary>
-    /// <returns>The value that the setter got; null for a member that's populated.</returns>
-    public object? Set(object owner, ReadOnlyMemory<byte> bytes)
+    /// <param name="owner">The object. A struct may be replaced.</param>
+    /// <param name="bytes">The value's MessagePack.</param>
+    public void Set(ref object owner, ReadOnlyMemory<byte> bytes)
     {
-        object? value = null;
-        if (declaration is PropertyInfo { CanWrite: true } settable)
+        if (declaration is not (PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false }))
         {
-            value = Read(bytes);
-            settable.SetValue(owner, value, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+            owner = property.Accept(new Population(owner, bytes, Read, isReplaced: false))!;
         }
-        else if (declaration is FieldInfo { IsInitOnly: false } field)
+        else if (_storesCollection)
         {
-            value = Read(bytes);
-            field.SetValue(owner, value);
+            // The shape's setter gives the new collection the comparer of the initial one.
+            owner = property.Accept(new Population(owner, bytes, Read, isReplaced: true))!;
+        }
+        else if (declaration is PropertyInfo settable)
+        {
+            settable.SetValue(owner, Read(bytes), BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
         }
         else
         {
-            property.Accept(new Population(owner, bytes, () => Read(bytes)));
+            ((FieldInfo)declaration).SetValue(owner, Read(bytes));
         }
-
-        return value;
     }
 
-    /// <param name="bytes">The value's MessagePack.</param>
     /// <param name="type">The type of a parameter that takes the value, if it isn't the member's.</param>
-    public object? Read(ReadOnlyMemory<byte> bytes, ITypeShape? type = null) =>
-        (type ?? property.PropertyType).Invoke(new Reader(bytes, _withConverter.Value));
+    public Func<ReadOnlyMemory<byte>, object?> CreateReader(ITypeShape? type = null) =>
+        (Func<ReadOnlyMemory<byte>, object?>)(type ?? property.PropertyType).Invoke(new Readers(_withConverter))!;
 
     public void Write(IBufferWriter<byte> output, object? value) =>
         property.PropertyType.Invoke(new Writer(output, _withConverter.Value), value);
@@ -72,15 +81,10 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
         }
     }
 
-    private sealed class Reader(ReadOnlyMemory<byte> bytes, MessagePackSerializer? withConverter) : ITypeShapeFunc
+    private sealed class Readers(Lazy<MessagePackSerializer?> withConverter) : ITypeShapeFunc
     {
-        public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null)
-        {
-            var rest = bytes;
-            return withConverter is null
-                ? MessagePackRpcSerializer.Default.Deserialize<T>(ref rest)
-                : withConverter.Deserialize(bytes, typeShape);
-        }
+        public object Invoke<T>(ITypeShape<T> typeShape, object? state = null) => new Func<ReadOnlyMemory<byte>, object?>(bytes =>
+            withConverter.Value is { } own ? own.Deserialize(bytes, typeShape) : MessagePackRpcSerializer.Default.Deserialize<T>(ref bytes));
     }
 
     private sealed class Writer(IBufferWriter<byte> output, MessagePackSerializer? withConverter) : ITypeShapeFunc

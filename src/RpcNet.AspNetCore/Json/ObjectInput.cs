@@ -7,7 +7,10 @@ using RpcNet.Messages;
 namespace RpcNet.AspNetCore.Json;
 
 /// <summary>Decides which members of one type an HTTP caller can set, and how the object is built from them.</summary>
-internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger)
+/// <param name="shape">The type.</param>
+/// <param name="isReadByLibrary">Whether Nerdbank.MessagePack reads it from its shape, instead of generated code.</param>
+/// <param name="logger">For members that are ignored.</param>
+internal sealed partial class ObjectInput(IObjectTypeShape shape, bool isReadByLibrary, ILogger logger)
 {
     private readonly SettableMembers _settable = new(shape.Type);
 
@@ -15,7 +18,10 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
     private readonly bool _isOpen = MessageRegistry.FindAs<IProtobufCodec>(shape.Type) is not null
         || shape.Type.Namespace?.Split('.')[0] == "System";
 
-    private readonly IObjectCodec? _receiver = MessageRegistry.FindAs<IObjectCodec>(shape.Type) ?? MessageShapes.UnionOf(shape.Type)?.BaseCodec;
+    /// <summary>Null if the shape is PolyType's, and the library reads that.</summary>
+    private readonly IObjectCodec? _receiver = isReadByLibrary && shape.Provider is not MessageShapes
+        ? null
+        : MessageRegistry.FindAs<IObjectCodec>(shape.Type) ?? MessageShapes.UnionOf(shape.Type)?.BaseCodec;
 
     public Type Type => shape.Type;
 
@@ -55,8 +61,7 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, ILogger logger
             return null;
         }
 
-        var access = createAccess();
-        return new JsonConstruction(shape, constructor, members, access, new(_receiver, members, access, names)).Complete;
+        return new JsonConstruction(shape, constructor, members, createAccess(), isReadByLibrary).Complete;
     }
 
     /// <inheritdoc cref="JsonMember.OnIgnored"/>

@@ -9,11 +9,12 @@ internal sealed class ObjectForm : JsonForm
 {
     private const int MaxOnStack = 128;
 
-    /// <summary>Adds values to the buffer, and changes where members are.</summary>
+    /// <summary>Builds the object, or replaces values of its members.</summary>
     /// <param name="values">Where each member's value is; empty if the JSON hasn't given it.</param>
     /// <param name="position">The object's place in the JSON.</param>
     /// <param name="payload">The conversion.</param>
-    public delegate void Completion(scoped Span<Range> values, long position, PayloadWriter payload);
+    /// <returns>The object that its codec should return; null if it's read from the members.</returns>
+    public delegate object? Completion(scoped Span<Range> values, long position, PayloadWriter payload);
 
     /// <summary>Runs when an object's JSON has been read; null for most types.</summary>
     public Completion? Complete { get; set; }
@@ -75,8 +76,8 @@ internal sealed class ObjectForm : JsonForm
             throw payload.Error(position, payload.Dialect.UnknownName(unknown, Members.Names));
         }
 
-        Complete?.Invoke(values, position, payload);
-        Arrange(values, start, position, payload);
+        var built = Complete?.Invoke(values, position, payload);
+        Arrange(values, start, position, payload, built);
     }
 
     /// <summary>Converts JSON that's only the first member. The others are left out.</summary>
@@ -85,13 +86,14 @@ internal sealed class ObjectForm : JsonForm
         var values = new Range[Members.All.Length];
         Members.All[0].Form!.Read(ref json, payload);
         values[0] = ..payload.Buffer.Count;
-        Arrange(values, start: 0, position: 0, payload);
+        Arrange(values, start: 0, position: 0, payload, built: null);
     }
 
     /// <summary>Replaces the values that were written since <paramref name="start"/>, in the order of the JSON, with the object.</summary>
     /// <param name="values">Where each member's value is; empty if the JSON hasn't given it.</param>
     /// <param name="position">The object's place in the JSON.</param>
-    private void Arrange(scoped Span<Range> values, int start, long position, PayloadWriter payload)
+    /// <param name="built">The result of <see cref="Complete"/>.</param>
+    private void Arrange(scoped Span<Range> values, int start, long position, PayloadWriter payload, object? built)
     {
         var members = Members.All;
         var count = members.Length;
@@ -118,9 +120,17 @@ internal sealed class ObjectForm : JsonForm
         var end = payload.Buffer.Count;
 
         // A member can be left out of a map, but not out of an array.
-        var places = count == members.Length && !IsArguments ? Places : null;
+        var places = count == members.Length && !IsArguments && built is null ? Places : null;
         var isMap = places is null && !IsArguments;
-        payload.InsertHeader(end, isMap ? MessagePackType.Map : MessagePackType.Array, places?.Length ?? count);
+        if (built is null)
+        {
+            payload.InsertHeader(end, isMap ? MessagePackType.Map : MessagePackType.Array, places?.Length ?? count);
+        }
+        else
+        {
+            BuiltObjects.WriteHeader(payload.Buffer, built, count);
+        }
+
         for (var i = 0; i < (places?.Length ?? members.Length); i++)
         {
             var index = places?[i] ?? i;

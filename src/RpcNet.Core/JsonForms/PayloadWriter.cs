@@ -34,8 +34,8 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
     /// <summary>The number of members that neither the JSON nor the MessagePack has. Their objects decide what they are.</summary>
     public long LeftOut { get; set; }
 
-    /// <summary>What the application's constructors have allocated during the conversion. The final objects take as much.</summary>
-    public long ConstructedBytes { get; set; }
+    /// <summary>The part of <see cref="MaxObjectBytes"/> that <see cref="BuiltObjects"/> have taken.</summary>
+    public long BuiltBytes { get; set; }
 
     /// <summary>The values that were converted but may not be what was meant, in the order of the members.</summary>
     public IEnumerable<JsonInputException> Warnings =>
@@ -77,7 +77,7 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
     public void Leave()
     {
         _path.RemoveAt(_path.Count - 1);
-        if (buffer.Count > MaxBytes || LeftOut > MaxObjectBytes / sizeof(int) || ConstructedBytes > MaxObjectBytes)
+        if (buffer.Count > MaxBytes || LeftOut > MaxObjectBytes / sizeof(int) || BuiltBytes > MaxObjectBytes)
         {
             throw new ExpansionException("It's too large after its conversion.", isOfObjects: buffer.Count <= MaxBytes);
         }

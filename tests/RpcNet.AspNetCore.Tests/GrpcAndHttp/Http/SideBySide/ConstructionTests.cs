@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using AspNetCore.Tests.GrpcAndHttp.Conversion;
 using Nerdbank.MessagePack;
+using PolyType;
 
 namespace AspNetCore.Tests.GrpcAndHttp.Http.SideBySide;
 
@@ -23,6 +24,10 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [InlineData("line", """{"price":10,"slug":"b","title":"A"}""")]
     [InlineData("login", """{"password":"x"}""")]
     [InlineData("pin", """{"code":"x"}""")]
+    [InlineData("pin", """{"tags":["a"]}""")]
+    [InlineData("item", """{"name":"a"}""")]
+    [InlineData("shaped", """[{"name":"a"},{"name":"b","key":"c"}]""")]
+    [InlineData("pair", """{"key":{"code":"x"},"value":{"name":"a"}}""")]
     [InlineData("notified", """{"count":2}""")]
     [InlineData("size", """{"width":2}""")]
     [InlineData("converted", """{"code":"7"}""")]
@@ -58,11 +63,23 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [InlineData("guarded", """{"name":"a","change":{"name":" b "}}""")]
     [InlineData("patch", """{"name":" a "}""")]
     [InlineData("patch", """{"email":null}""")]
+    [InlineData("aggregate", """{"parts":[{"name":"b"},{"name":"a","change":{"email":"c"}}]}""")]
     public async Task RequestForLocalService_WithoutAMember_DoesNotRunItsSetter(string member, string value)
     {
         var json = $$"""{"{{member}}":{{value}}}""";
 
         Assert.Equal(Read(json), await ShowAsync(doors.Deployment.Worker, json));
+    }
+
+    [Fact]
+    public async Task Request_ForTypeWithCode_KeepsComparers_AndFillsHiddenMembers()
+    {
+        var json = """{"value":{"name":" a ","limits":{"A":1},"owner":"x","tenant":"y"}}""";
+
+        foreach (var door in new[] { doors.Deployment.Worker, doors.Deployment.Front })
+        {
+            Assert.Equal((200, "\"a True 0 0\""), await ShelfFixture.PostAsync(door, "Apply", json, "doors.v1.Built"));
+        }
     }
 
     [Fact]
@@ -113,6 +130,8 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     {
         public Task<string> Show(Built value) => Task.FromResult($"{value}{value.Injected?.Name}");
 
+        public Task<string> Apply(BuiltSettings value) => Task.FromResult($"{value}");
+
         public Task<int> Measure(Built value) => Task.FromResult(value.Entity!.Name!.Length);
     }
 }
@@ -121,6 +140,8 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
 public interface IBuilt
 {
     Task<string> Show(Built value);
+
+    Task<string> Apply(BuiltSettings value);
 
     Task<int> Measure(Built value);
 }
@@ -159,8 +180,32 @@ public sealed class Built
 
     public BuiltParent? Base { get; set; }
 
-    public override string ToString() =>
-        $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}{Guarded}{Patch}{Secret}{Order}{Base}";
+    public BuiltAggregate? Aggregate { get; set; }
+
+    public BuiltItem? Item { get; set; }
+
+    public BuiltShaped? Shaped { get; set; }
+
+    public KeyValuePair<BuiltPin, BuiltEntity>? Pair { get; set; }
+
+    public override string ToString() => $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}{Guarded}{Patch}"
+        + $"{Secret}{Order}{Base}{Aggregate}{Item}{string.Concat(Shaped ?? [])}{Pair}";
+}
+
+/// <summary>Nerdbank.MessagePack reads this type and its items.</summary>
+[GenerateShape]
+[TypeShape(Kind = TypeShapeKind.Enumerable)]
+public sealed partial class BuiltShaped : List<BuiltItem>;
+
+public sealed class BuiltItem : IJsonOnDeserialized
+{
+    public string Name { get; set; } = "";
+
+    public string? Key { get; set; }
+
+    public void OnDeserialized() => Key ??= Name.ToUpperInvariant();
+
+    public override string ToString() => $"{Name} {Key}";
 }
 
 public sealed class BuiltEntity
@@ -258,7 +303,9 @@ public sealed class BuiltPin
 {
     public string Code { get; set => field = "hash:" + value; } = "";
 
-    public override string ToString() => Code;
+    public List<string> Tags { get; set => field = value.ConvertAll(static tag => "#" + tag); } = [];
+
+    public override string ToString() => Code + string.Concat(Tags);
 }
 
 public sealed class BuiltNotified : IJsonOnDeserializing, IJsonOnDeserialized
@@ -352,6 +399,44 @@ public sealed class BuiltPatch
     public bool HasEmail { get; private set; }
 
     public override string ToString() => $"{Name} {HasName} {HasEmail}";
+}
+
+public sealed class BuiltAggregate : IJsonOnDeserialized
+{
+    public BuiltAggregate(List<BuiltGuarded> parts) => Parts.AddRange(parts);
+
+    private BuiltAggregate()
+    {
+    }
+
+    public List<BuiltGuarded> Parts { get; private set; } = [];
+
+    [JsonIgnore]
+    [IgnoreDataMember]
+    public bool IsSorted { get; private set; }
+
+    public void OnDeserialized()
+    {
+        Parts.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
+        IsSorted = true;
+    }
+
+    public override string ToString() => $"{string.Join(',', Parts)} {IsSorted}";
+}
+
+public sealed class BuiltSettings(string tenant)
+{
+    public string Name { get; set => field = value.Trim(); } = "";
+
+    public Dictionary<string, int> Limits { get; set; } = new(StringComparer.OrdinalIgnoreCase);
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenReading)]
+    public required string Owner { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenReading)]
+    public string Tenant { get; } = tenant;
+
+    public override string ToString() => $"{Name} {Limits.ContainsKey("a")} {Owner.Length} {Tenant.Length}";
 }
 
 public sealed class BuiltSecret
