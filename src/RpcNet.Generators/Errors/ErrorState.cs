@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Operations;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -168,8 +169,19 @@ internal sealed class ErrorState
     }
 
     /// <summary>The members of <see cref="LocalState"/> that a getter takes from its own exception.</summary>
-    private IEnumerable<string> LocalStateOf(IPropertySymbol property) => GetterNodes(property).Select(OwnMemberOf)
-        .OfType<string>().Intersect(LocalState).Except(_properties.Select(static p => p.Name));
+    private IEnumerable<string> LocalStateOf(IPropertySymbol property) =>
+        LocalStateIn(property.GetMethod!).Except(_properties.Select(static p => p.Name));
+
+    private IEnumerable<string> LocalStateIn(IMethodSymbol method) =>
+        from name in NodesOf(method).OfType<IdentifierNameSyntax>()
+        where LocalState.Contains(name.Identifier.ValueText) && _compilation.ContainsSyntaxTree(name.SyntaxTree)
+        let use = name.Parent is MemberAccessExpressionSyntax access && access.Name == name ? name.Parent : name
+        where _compilation.GetSemanticModel(name.SyntaxTree).GetOperation(use) is IPropertyReferenceOperation
+        {
+            Instance: IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ContainingTypeInstance },
+            Parent: not INameOfOperation,
+        }
+        select name.Identifier.ValueText;
 
     /// <summary>Whether the constructor that the caller runs, or one that it may call, mentions a member of Exception.</summary>
     private bool MayBeSetAgain(string localState)
@@ -181,8 +193,8 @@ internal sealed class ErrorState
 
         var callsSibling = NodesOf(_constructor).Any(static node => node.IsKind(SyntaxKind.ThisConstructorInitializer));
         return Hierarchy(_type).Skip(callsSibling ? 0 : 1).SelectMany(static t => t.InstanceConstructors).Append(_constructor)
-            .SelectMany(NodesOf)
-            .Any(node => node.FirstAncestorOrSelf<ConstructorDeclarationSyntax>() is not null && OwnMemberOf(node) == localState);
+            .Where(static c => c.DeclaringSyntaxReferences.Any(static r => r.GetSyntax() is ConstructorDeclarationSyntax))
+            .SelectMany(LocalStateIn).Contains(localState);
     }
 
     private bool IsState(IFieldSymbol field) => new LossProof(new TypeTable(_compilation), _type, IsReceived).IsLost(field);
@@ -216,14 +228,6 @@ internal sealed class ErrorState
 
     private static List<string> NamesInGetter(IPropertySymbol property) =>
         [.. GetterNodes(property).OfType<IdentifierNameSyntax>().Select(static n => n.Identifier.ValueText)];
-
-    /// <summary>Returns "A" for A, this.A and base.A, and null for a member of anything else.</summary>
-    private static string? OwnMemberOf(SyntaxNode node) => node.Parent switch
-    {
-        MemberAccessExpressionSyntax { Expression: not InstanceExpressionSyntax } access when access.Name == node => null,
-        MemberBindingExpressionSyntax or NameColonSyntax or QualifiedNameSyntax => null,
-        _ => (node as IdentifierNameSyntax)?.Identifier.ValueText,
-    };
 
     private static bool IsPlainGetter(IPropertySymbol property) => GetterNodes(property).OfType<ExpressionSyntax>()
         .All(static e => e is IdentifierNameSyntax or ThisExpressionSyntax or MemberAccessExpressionSyntax { Expression: ThisExpressionSyntax });

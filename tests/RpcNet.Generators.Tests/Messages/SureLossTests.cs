@@ -203,9 +203,11 @@ public sealed class SureLossTests
     [Theory]
     [InlineData("public record R(int Data); public class E(R r) : Exception { public R R => r; public int A => R.Data; }", null)]
     [InlineData("public record R(int Data); public class E(R r) : Exception { public R R => r; public int? A => R?.Data; }", null)]
+    [InlineData("public record R(int Source); public class E : Exception { public R A => new(1) { Source = 2 }; }", null)]
+    [InlineData("public class E : Exception { public string A => nameof(Source); }", null)]
     [InlineData("public enum K { Source } public class E(K k) : Exception { public K K => k; public bool A => K == K.Source; }", null)]
     [InlineData("public class E : Exception { public E() => HResult = 42; public int Code => HResult; }", "RPCNET039")]
-    [InlineData("public class E : Exception { public E() : this(1) { } E(int a) => HResult = a; public int A => HResult; }", "RPCNET039")]
+    [InlineData("public class E : Exception { public E() : this(1) { } E(int a) => HResult = a; public int B => HResult; }", "RPCNET039")]
     [InlineData("public class B : Exception { public B() => HResult = 1; } public class E : B { public int A => HResult; }", "RPCNET039")]
     public async Task ErrorProperty_ThatTheCallerCanCompute_StopsNoBuild(string source, string? warning)
     {
