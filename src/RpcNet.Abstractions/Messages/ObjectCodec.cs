@@ -27,6 +27,12 @@ public abstract class ObjectCodec<T> : MessageCodec<T>, IObjectCodec
 
     bool IObjectCodec.CorrectsMembers => Array.Exists(_layout.Members, static m => m.Traits.HasFlag(MemberTraits.Corrected));
 
+    object? IObjectCodec.ReadCollection(ReadOnlyMemory<byte> bytes, string name, object? owner)
+    {
+        var reader = new MessageReader(bytes) { IsLimited = AllocationLimit.IsSet };
+        return ReadCollection(ref reader, name, owner);
+    }
+
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value) => Write(ref writer, value, firstEntry: null);
 
@@ -175,6 +181,9 @@ public abstract class ObjectCodec<T> : MessageCodec<T>, IObjectCodec
 
     /// <summary>Reads all members and creates the object.</summary>
     protected abstract T ReadMembers(ref MessageReader reader, ref MemberCursor members);
+
+    /// <summary>Reads one member, if it's a collection that may have a comparer. Returns null for others.</summary>
+    protected virtual object? ReadCollection(ref MessageReader reader, string name, object? owner) => null;
 
     private protected override ITypeShape<T> CreateShape() => new ObjectShape<T>(this, _layout).Shape;
 

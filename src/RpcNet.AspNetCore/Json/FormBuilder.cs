@@ -269,7 +269,7 @@ internal sealed class FormBuilder(ILogger logger)
         form.Members = new MemberIndex([.. members.Select(m => BuildMember(input, m.Property, m.IsRequired, m.IsNotNull))]);
         var all = form.Members.All;
         form.Complete = input.FindCompletion(
-            all, () => [.. members.Select((m, i) => new MemberValue(m.Property, all[i].Declaration, m.IsNotNull))]);
+            all, codec => [.. members.Select((m, i) => new MemberValue(m.Property, all[i].Declaration, m.IsNotNull, codec))]);
         return form;
     }
 

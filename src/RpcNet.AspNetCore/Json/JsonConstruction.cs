@@ -8,6 +8,17 @@ using RpcNet.Messages;
 
 namespace RpcNet.AspNetCore.Json;
 
+/// <summary>How a built object reaches the call. Only generated code can take the object; Nerdbank.MessagePack builds another one.</summary>
+internal enum Delivery
+{
+    Object,
+
+    /// <summary>The members of the request. The reader runs the same constructor and setters, so the others follow.</summary>
+    GivenMembers,
+
+    AllMembers,
+}
+
 /// <summary>
 /// Builds an object from a request as System.Text.Json does, and hands it to the call. RpcNet's receiver restores a sender's object,
 /// so a request could otherwise bypass the code that checks, changes or completes the values.
@@ -16,10 +27,10 @@ namespace RpcNet.AspNetCore.Json;
 /// <param name="constructor">The constructor for JSON; null for a struct that starts with its default value.</param>
 /// <param name="members">The members of the object's form.</param>
 /// <param name="access">Their values.</param>
-/// <param name="isReadByLibrary">Whether Nerdbank.MessagePack reads the type. It can't take an object, so it gets the state.</param>
+/// <param name="delivery">What the call gets.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "Only MapRpcService leads here, and it warns.")]
 internal sealed class JsonConstruction(
-    IObjectTypeShape shape, ConstructorInfo? constructor, JsonMember[] members, MemberValue[] access, bool isReadByLibrary)
+    IObjectTypeShape shape, ConstructorInfo? constructor, JsonMember[] members, MemberValue[] access, Delivery delivery)
 {
     /// <summary>A form is built in the scope of its contract, and used outside it.</summary>
     private readonly MessageScope? _scope = MessageScope.Current;
@@ -49,7 +60,7 @@ internal sealed class JsonConstruction(
             var order = ListSetters(values);
             var before = GC.GetAllocatedBytesForCurrentThread();
             var built = Build(values, order, payload);
-            if (isReadByLibrary)
+            if (delivery != Delivery.Object)
             {
                 WriteState(built, values, payload);
                 return null;
@@ -61,7 +72,8 @@ internal sealed class JsonConstruction(
         catch (Exception e) when (e is not (OutOfMemoryException or JsonInputException) && e.GetBaseException() is not ExpansionException)
         {
             // A constructor or setter can throw any exception for invalid input.
-            throw payload.Error(position, ArgumentsForm.ExplainRefusal(e, e.Message), cause: e);
+            var cause = e is RpcSerializationException ? e.GetBaseException() : e;
+            throw payload.Error(position, ArgumentsForm.ExplainRefusal(cause, cause.Message), cause: e);
         }
     }
 
@@ -126,11 +138,11 @@ internal sealed class JsonConstruction(
             var (member, read, hasDefault) = _parameters[i];
             if (read is not null && IsGiven(values[member]))
             {
-                arguments[i] = read(payload.Buffer.WrittenMemory[values[member]]);
+                arguments[i] = read(payload.Buffer.WrittenMemory[values[member]], owner: null);
             }
             else if (read is not null && !hasDefault && members[member].Substitute is { } empty)
             {
-                arguments[i] = read(empty);
+                arguments[i] = read(empty, owner: null);
             }
         }
 
@@ -143,8 +155,10 @@ internal sealed class JsonConstruction(
         var output = new BoundedWriter(payload.Buffer, payload.MaxBytes);
         for (var i = 0; i < members.Length; i++)
         {
+            var isNeeded = delivery == Delivery.AllMembers || IsGiven(values[i]);
+
             // The reader would refuse the null of a member that nobody has set yet, such as an entity's navigation.
-            if (access[i].CanGet && !access[i].LacksValue(built))
+            if (isNeeded && access[i].CanGet && !access[i].LacksValue(built))
             {
                 var start = payload.Buffer.Count;
                 access[i].Write(output, access[i].Get(built));
@@ -156,5 +170,5 @@ internal sealed class JsonConstruction(
     /// <param name="Member">The index of its member, or -1.</param>
     /// <param name="Read">Reads its value; null without a member.</param>
     /// <param name="HasDefault">Whether it's optional.</param>
-    private sealed record Parameter(int Member, Func<ReadOnlyMemory<byte>, object?>? Read, bool HasDefault);
+    private sealed record Parameter(int Member, MemberValue.Reader? Read, bool HasDefault);
 }

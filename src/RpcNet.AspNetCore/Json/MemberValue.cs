@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
+using RpcNet.Messages;
 using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
@@ -13,8 +13,9 @@ namespace RpcNet.AspNetCore.Json;
 /// <param name="property">The member.</param>
 /// <param name="declaration">Its property or field; null if that's unknown.</param>
 /// <param name="isNotNull">Whether it's declared without "?".</param>
+/// <param name="codec">The object's codec, if it has one.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "Only MapRpcService leads here, and it warns.")]
-internal sealed class MemberValue(IPropertyShape property, MemberInfo? declaration, bool isNotNull)
+internal sealed class MemberValue(IPropertyShape property, MemberInfo? declaration, bool isNotNull, IObjectCodec? codec)
 {
     private readonly Func<object, object?>? _get = property.HasGetter ? (Func<object, object?>)property.Accept(new Getters())! : null;
 
@@ -23,14 +24,14 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
             ? new MessagePackSerializer { Converters = [(MessagePackConverter)Activator.CreateInstance(own.ConverterType)!] }
             : null);
 
-    /// <summary>Whether the member is a collection whose setter has no code.</summary>
-    private readonly bool _storesCollection =
-        property is { HasSetter: true, PropertyType.Kind: TypeShapeKind.Enumerable or TypeShapeKind.Dictionary }
-        && (declaration as PropertyInfo)?.SetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) != false;
+    /// <summary>Reads the member's value.</summary>
+    /// <param name="bytes">Its MessagePack.</param>
+    /// <param name="owner">The object; null for an argument of its constructor.</param>
+    public delegate object? Reader(ReadOnlyMemory<byte> bytes, object? owner);
 
     public bool CanGet => _get is not null;
 
-    private Func<ReadOnlyMemory<byte>, object?> Read => field ??= CreateReader();
+    private Reader Read => field ??= CreateReader();
 
     public object? Get(object owner) => _get!(owner);
 
@@ -42,31 +43,42 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
     /// <param name="bytes">The value's MessagePack.</param>
     public void Set(ref object owner, ReadOnlyMemory<byte> bytes)
     {
-        if (declaration is not (PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false }))
+        if (declaration is PropertyInfo { CanWrite: true } settable)
         {
-            owner = property.Accept(new Population(owner, bytes, Read, isReplaced: false))!;
+            settable.SetValue(owner, Read(bytes, owner), BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
         }
-        else if (_storesCollection)
+        else if (declaration is FieldInfo { IsInitOnly: false } field)
         {
-            // The shape's setter gives the new collection the comparer of the initial one.
-            owner = property.Accept(new Population(owner, bytes, Read, isReplaced: true))!;
-        }
-        else if (declaration is PropertyInfo settable)
-        {
-            settable.SetValue(owner, Read(bytes), BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+            field.SetValue(owner, Read(bytes, owner));
         }
         else
         {
-            ((FieldInfo)declaration).SetValue(owner, Read(bytes));
+            owner = Populate(owner, bytes);
         }
     }
 
     /// <param name="type">The type of a parameter that takes the value, if it isn't the member's.</param>
-    public Func<ReadOnlyMemory<byte>, object?> CreateReader(ITypeShape? type = null) =>
-        (Func<ReadOnlyMemory<byte>, object?>)(type ?? property.PropertyType).Invoke(new Readers(_withConverter))!;
+    public Reader CreateReader(ITypeShape? type = null)
+    {
+        type ??= property.PropertyType;
+        var read = (Reader)type.Invoke(new Readers(_withConverter))!;
+        if (codec is null || type.Kind is not (TypeShapeKind.Enumerable or TypeShapeKind.Dictionary))
+        {
+            return read;
+        }
+
+        return (bytes, owner) =>
+        {
+            var withComparer = codec.ReadCollection(bytes, property.Name, owner);
+            return type.Type.IsInstanceOfType(withComparer) ? withComparer : read(bytes, owner);
+        };
+    }
 
     public void Write(IBufferWriter<byte> output, object? value) =>
         property.PropertyType.Invoke(new Writer(output, _withConverter.Value), value);
+
+    private object Populate(object owner, ReadOnlyMemory<byte> bytes) =>
+        property.Accept(new Population(owner, bytes, () => Read(bytes, owner)))!;
 
     private sealed class Getters : TypeShapeVisitor
     {
@@ -83,7 +95,7 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
 
     private sealed class Readers(Lazy<MessagePackSerializer?> withConverter) : ITypeShapeFunc
     {
-        public object Invoke<T>(ITypeShape<T> typeShape, object? state = null) => new Func<ReadOnlyMemory<byte>, object?>(bytes =>
+        public object Invoke<T>(ITypeShape<T> typeShape, object? state = null) => new Reader((bytes, _) =>
             withConverter.Value is { } own ? own.Deserialize(bytes, typeShape) : MessagePackRpcSerializer.Default.Deserialize<T>(ref bytes));
     }
 

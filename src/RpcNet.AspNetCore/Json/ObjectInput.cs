@@ -30,16 +30,17 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, bool isReadByL
         .Where(static p => p.Kind == ParameterKind.MethodParameter)
         .Select(p => FormBuilder.FindDeclaration(Type, p.Name)?.Name ?? p.Name);
 
+    private bool HasCallbacks => Type.IsAssignableTo(typeof(IJsonOnDeserializing)) || Type.IsAssignableTo(typeof(IJsonOnDeserialized));
+
     /// <summary>Whether the type has code that System.Text.Json runs, and that RpcNet's receiver may skip or undo.</summary>
-    private bool HasCodeForInput => Type.IsAssignableTo(typeof(IJsonOnDeserializing)) || Type.IsAssignableTo(typeof(IJsonOnDeserialized))
-        || _receiver is { CorrectsMembers: true };
+    private bool HasCodeForInput => HasCallbacks || _receiver is { CorrectsMembers: true };
 
     public bool CanSet(IPropertyShape property) => CanSet(property.Name);
 
     /// <summary>Returns what makes a request give the object that System.Text.Json would build; null if it does so anyway.</summary>
     /// <param name="members">The members of the object's form.</param>
     /// <param name="createAccess">Gives access to their values.</param>
-    public ObjectForm.Completion? FindCompletion(JsonMember[] members, Func<MemberValue[]> createAccess)
+    public ObjectForm.Completion? FindCompletion(JsonMember[] members, Func<IObjectCodec?, MemberValue[]> createAccess)
     {
         if (_isOpen)
         {
@@ -61,7 +62,13 @@ internal sealed partial class ObjectInput(IObjectTypeShape shape, bool isReadByL
             return null;
         }
 
-        return new JsonConstruction(shape, constructor, members, createAccess(), isReadByLibrary).Complete;
+        var delivery = Delivery.Object;
+        if (isReadByLibrary)
+        {
+            delivery = names.Count > 0 || HasCallbacks ? Delivery.AllMembers : Delivery.GivenMembers;
+        }
+
+        return new JsonConstruction(shape, constructor, members, createAccess(_receiver), delivery).Complete;
     }
 
     /// <inheritdoc cref="JsonMember.OnIgnored"/>

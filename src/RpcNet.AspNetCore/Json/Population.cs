@@ -5,24 +5,22 @@ using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
 
-/// <summary>Gives a request's value to a member, so that a collection keeps its comparer. The visit returns the owner.</summary>
+/// <summary>Gives a request's value to a member without a setter. A collection keeps its instance. The visit returns the owner.</summary>
 /// <param name="owner">The object that has the member.</param>
 /// <param name="bytes">The value's MessagePack.</param>
 /// <param name="read">Reads the whole value.</param>
-/// <param name="isReplaced">Whether the member gets a new collection. Otherwise the one that it holds is filled, if possible.</param>
-internal sealed class Population(object owner, ReadOnlyMemory<byte> bytes, Func<ReadOnlyMemory<byte>, object?> read, bool isReplaced)
-    : TypeShapeVisitor
+internal sealed class Population(object owner, ReadOnlyMemory<byte> bytes, Func<object?> read) : TypeShapeVisitor
 {
     private ReadOnlyMemory<byte> _rest = bytes;
 
     public override object? VisitProperty<TOwner, TValue>(IPropertyShape<TOwner, TValue> propertyShape, object? state = null)
     {
         var typed = (TOwner)owner;
-        var isFilled = !isReplaced && propertyShape.PropertyType.Kind is TypeShapeKind.Enumerable or TypeShapeKind.Dictionary
+        var isFilled = propertyShape.PropertyType.Kind is TypeShapeKind.Enumerable or TypeShapeKind.Dictionary
             && propertyShape.PropertyType.Accept(this, propertyShape.GetGetter()(ref typed)) is true;
         if (!isFilled && propertyShape.HasSetter)
         {
-            propertyShape.GetSetter()(ref typed, (TValue)read(_rest)!);
+            propertyShape.GetSetter()(ref typed, (TValue)read()!);
         }
 
         return typed;

@@ -15,7 +15,7 @@ internal sealed class ListForm : JsonForm
     public JsonForm[]? Places { get; init; }
 
     /// <inheritdoc cref="SetItems.FindRepeatTest"/>
-    public Func<ReadOnlyMemory<byte>, bool>? IgnoresRepeatOf { get; init; }
+    public SetItems.RepeatTest? IgnoresRepeatOf { get; init; }
 
     public override string Expected => "an array";
 
@@ -28,7 +28,7 @@ internal sealed class ListForm : JsonForm
         var start = payload.Buffer.Count;
         var count = 0;
         var dropped = 0;
-        var seen = IgnoresRepeatOf is null ? null : new Dictionary<string, bool?>(StringComparer.Ordinal);
+        var seen = IgnoresRepeatOf is null ? null : new Dictionary<string, SeenItem>(StringComparer.Ordinal);
         for (; json.Read() && json.TokenType != JsonTokenType.EndArray; count++)
         {
             if (count >= Places?.Length)
@@ -39,11 +39,18 @@ internal sealed class ListForm : JsonForm
 
             payload.Enter(count);
             var item = payload.Buffer.Count;
+            var text = (int)json.TokenStartIndex;
+            var builtBytes = payload.BuiltBytes;
             (Places?[count] ?? Items).Read(ref json, payload);
-            if (seen is not null && IsIgnoredRepeat(payload.Buffer.WrittenMemory[item..], seen, payload))
+            if (seen is not null)
             {
-                payload.Buffer.Truncate(item);
-                dropped++;
+                // The MessagePack of a built object has a number of its own, so such items are compared by their JSON.
+                var key = payload.BuiltBytes == builtBytes ? payload.Buffer.WrittenSpan[item..] : payload.Source[text..(int)json.BytesConsumed];
+                if (IsIgnoredRepeat(Encoding.Latin1.GetString(key), item..payload.Buffer.Count, seen, payload))
+                {
+                    payload.Buffer.Truncate(item);
+                    dropped++;
+                }
             }
 
             payload.Leave();
@@ -71,18 +78,23 @@ internal sealed class ListForm : JsonForm
         payload.Leave();
     }
 
-    /// <param name="seen">The items so far, each with the answer if it has been repeated.</param>
-    private bool IsIgnoredRepeat(ReadOnlyMemory<byte> item, Dictionary<string, bool?> seen, PayloadWriter payload)
+    private bool IsIgnoredRepeat(string key, Range item, Dictionary<string, SeenItem> seen, PayloadWriter payload)
     {
-        var key = Encoding.Latin1.GetString(item.Span);
-        if (seen.TryAdd(key, null))
+        if (seen.TryAdd(key, new(item, IgnoresRepeats: null)))
         {
             return false;
         }
 
         using var limit = new AllocationLimit(payload.MaxObjectBytes);
-        return seen[key] ??= IgnoresRepeatOf!(item);
+        var first = seen[key];
+        var isIgnored = first.IgnoresRepeats ?? IgnoresRepeatOf!(payload.Buffer.WrittenMemory[first.Place], payload.Buffer.WrittenMemory[item]);
+        seen[key] = first with { IgnoresRepeats = isIgnored };
+        return isIgnored;
     }
+
+    /// <param name="Place">Its MessagePack.</param>
+    /// <param name="IgnoresRepeats">Null until it's repeated.</param>
+    private readonly record struct SeenItem(Range Place, bool? IgnoresRepeats);
 }
 
 /// <summary>An object whose names are a dictionary's keys, as they are.</summary>

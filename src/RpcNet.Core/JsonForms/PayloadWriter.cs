@@ -23,6 +23,9 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
 
     public JsonDialect Dialect => dialect;
 
+    /// <summary>The JSON.</summary>
+    public ReadOnlySpan<byte> Source => source.Span;
+
     public PooledBufferWriter Buffer => buffer;
 
     /// <summary>The limit for the MessagePack.</summary>

@@ -12,9 +12,12 @@ namespace RpcNet.JsonForms;
 /// </summary>
 internal sealed class SetItems : ITypeShapeFunc
 {
-    /// <summary>Returns a function of an item's MessagePack; null if the collection isn't a set.</summary>
-    public static Func<ReadOnlyMemory<byte>, bool>? FindRepeatTest(IEnumerableTypeShape shape) =>
-        (Func<ReadOnlyMemory<byte>, bool>?)shape.ElementType.Invoke(new SetItems(), shape.Type);
+    /// <summary>Gets the MessagePack of both items.</summary>
+    public delegate bool RepeatTest(ReadOnlyMemory<byte> item, ReadOnlyMemory<byte> copy);
+
+    /// <summary>Returns null if the collection isn't a set.</summary>
+    public static RepeatTest? FindRepeatTest(IEnumerableTypeShape shape) =>
+        (RepeatTest?)shape.ElementType.Invoke(new SetItems(), shape.Type);
 
     public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null)
     {
@@ -24,14 +27,13 @@ internal sealed class SetItems : ITypeShapeFunc
 
         // A form is built in the scope of its contract, and used outside it.
         var scope = MessageScope.Current;
-        return isSet ? new Func<ReadOnlyMemory<byte>, bool>(item => EqualsItsCopy<T>(item, scope)) : null;
+        return isSet ? new RepeatTest((item, copy) => EqualsItsCopy<T>(item, copy, scope)) : null;
     }
 
     /// <summary>Instances of a class without Equals are different items.</summary>
-    private static bool EqualsItsCopy<T>(ReadOnlyMemory<byte> item, MessageScope? scope)
+    private static bool EqualsItsCopy<T>(ReadOnlyMemory<byte> item, ReadOnlyMemory<byte> copy, MessageScope? scope)
     {
         using var entered = MessageScope.Enter(scope);
-        var copy = item;
         try
         {
             var serializer = MessagePackRpcSerializer.Default;

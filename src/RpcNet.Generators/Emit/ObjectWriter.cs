@@ -28,6 +28,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         Restorer.WriteGetters(code);
         WriteWriter();
         WriteReader(types);
+        WriteCollectionReader();
         WriteShape(types);
         if (isKey && HasGeneratedEquals())
         {
@@ -93,6 +94,28 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         code.Line($"var value = {Restorer.Construct(types, static i => $"m{i}")};");
         Restorer.WriteAssignments(code);
         code.Line("return value;");
+        code.Close();
+    }
+
+    private void WriteCollectionReader()
+    {
+        var collections = Indexes.Where(i => Restorer.HasComparer(i) || Restorer.TakesItems(i)).ToList();
+        if (collections.Count == 0)
+        {
+            return;
+        }
+
+        code.Open("protected override object ReadCollection(ref MessageReader reader, string name, object owner)");
+        foreach (var i in collections)
+        {
+            var codec = Restorer.Reader(i);
+            var read = Restorer.TakesItems(i)
+                ? $"{codec}.Create({codec}.ReadItems(ref reader), owner is {_name} value ? {Restorer.Get(_members[i])} : default)"
+                : $"{codec}.Read(ref reader)";
+            code.Line($"if (name == {Names.Literal(_members[i].Name)}) {{ return {read}; }}");
+        }
+
+        code.Line("return null;");
         code.Close();
     }
 

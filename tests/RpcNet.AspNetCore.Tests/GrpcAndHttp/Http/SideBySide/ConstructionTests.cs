@@ -28,6 +28,8 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [InlineData("item", """{"name":"a"}""")]
     [InlineData("shaped", """[{"name":"a"},{"name":"b","key":"c"}]""")]
     [InlineData("pair", """{"key":{"code":"x"},"value":{"name":"a"}}""")]
+    [InlineData("mails", """[{"text":"a"},{"text":"b"},{"text":"a"},{"text":"a"}]""")]
+    [InlineData("pins", """[{"code":"a"},{"code":"a"}]""")]
     [InlineData("notified", """{"count":2}""")]
     [InlineData("size", """{"width":2}""")]
     [InlineData("converted", """{"code":"7"}""")]
@@ -63,6 +65,7 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [InlineData("guarded", """{"name":"a","change":{"name":" b "}}""")]
     [InlineData("patch", """{"name":" a "}""")]
     [InlineData("patch", """{"email":null}""")]
+    [InlineData("library", """{"part":{"name":" a "}}""")]
     [InlineData("aggregate", """{"parts":[{"name":"b"},{"name":"a","change":{"email":"c"}}]}""")]
     public async Task RequestForLocalService_WithoutAMember_DoesNotRunItsSetter(string member, string value)
     {
@@ -74,11 +77,11 @@ public sealed class ConstructionTests(ConstructionTests.Fixture doors) : IClassF
     [Fact]
     public async Task Request_ForTypeWithCode_KeepsComparers_AndFillsHiddenMembers()
     {
-        var json = """{"value":{"name":" a ","limits":{"A":1},"owner":"x","tenant":"y"}}""";
+        var json = """{"value":{"name":" a ","limits":{"A":1},"owner":"x","tenant":"y","codes":["A"],"notes":{"A":1}}}""";
 
         foreach (var door in new[] { doors.Deployment.Worker, doors.Deployment.Front })
         {
-            Assert.Equal((200, "\"a True 0 0\""), await ShelfFixture.PostAsync(door, "Apply", json, "doors.v1.Built"));
+            Assert.Equal((200, "\"a True 0 0 True True\""), await ShelfFixture.PostAsync(door, "Apply", json, "doors.v1.Built"));
         }
     }
 
@@ -184,12 +187,31 @@ public sealed class Built
 
     public BuiltItem? Item { get; set; }
 
+    public HashSet<BuiltMail>? Mails { get; set; }
+
+    public HashSet<BuiltPin>? Pins { get; set; }
+
+    public BuiltByLibrary? Library { get; set; }
+
     public BuiltShaped? Shaped { get; set; }
 
     public KeyValuePair<BuiltPin, BuiltEntity>? Pair { get; set; }
 
     public override string ToString() => $"{Entity}{Marked}{Hidden}{Line}{Login}{Pin}{Notified}{Size}{Converted}{Guarded}{Patch}"
-        + $"{Secret}{Order}{Base}{Aggregate}{Item}{string.Concat(Shaped ?? [])}{Pair}";
+        + $"{Secret}{Order}{Base}{Aggregate}{Item}{string.Concat(Shaped ?? [])}{Pair}{Mails?.Count}{Pins?.Count}{Library?.Part}";
+}
+
+public sealed record BuiltMail(string Text)
+{
+    public string Text { get; } = Text.Trim();
+}
+
+public sealed class BuiltByLibrary
+{
+    public BuiltGuarded? Part { get; set; }
+
+    [PropertyShape]
+    private UnusedDataPacket? Unknown { get; set; }
 }
 
 /// <summary>Nerdbank.MessagePack reads this type and its items.</summary>
@@ -424,8 +446,15 @@ public sealed class BuiltAggregate : IJsonOnDeserialized
     public override string ToString() => $"{string.Join(',', Parts)} {IsSorted}";
 }
 
-public sealed class BuiltSettings(string tenant)
+public sealed class BuiltSettings(
+    string tenant, [UseComparer(typeof(StringComparer), nameof(StringComparer.OrdinalIgnoreCase))] HashSet<string> codes)
 {
+    private Dictionary<string, int> _notes = new(StringComparer.OrdinalIgnoreCase);
+
+    public Dictionary<string, int> Notes { get => _notes; set => _notes = value ?? []; }
+
+    public HashSet<string> Codes { get; } = codes;
+
     public string Name { get; set => field = value.Trim(); } = "";
 
     public Dictionary<string, int> Limits { get; set; } = new(StringComparer.OrdinalIgnoreCase);
@@ -436,7 +465,8 @@ public sealed class BuiltSettings(string tenant)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenReading)]
     public string Tenant { get; } = tenant;
 
-    public override string ToString() => $"{Name} {Limits.ContainsKey("a")} {Owner.Length} {Tenant.Length}";
+    public override string ToString() =>
+        $"{Name} {Limits.ContainsKey("a")} {Owner.Length} {Tenant.Length} {Codes.Contains("a")} {Notes.ContainsKey("a")}";
 }
 
 public sealed class BuiltSecret
