@@ -60,14 +60,14 @@ internal sealed class JsonConstruction(
             var order = ListSetters(values);
             var before = GC.GetAllocatedBytesForCurrentThread();
             var built = Build(values, order, payload);
-            if (delivery != Delivery.Object)
+            payload.BuiltBytes += GC.GetAllocatedBytesForCurrentThread() - before;
+            if (delivery == Delivery.Object)
             {
-                WriteState(built, values, payload);
-                return null;
+                return built;
             }
 
-            payload.BuiltBytes += GC.GetAllocatedBytesForCurrentThread() - before;
-            return built;
+            WriteState(built, values, payload);
+            return null;
         }
         catch (Exception e) when (e is not (OutOfMemoryException or JsonInputException) && e.GetBaseException() is not ExpansionException)
         {

@@ -37,7 +37,7 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
     /// <summary>The number of members that neither the JSON nor the MessagePack has. Their objects decide what they are.</summary>
     public long LeftOut { get; set; }
 
-    /// <summary>The part of <see cref="MaxObjectBytes"/> that <see cref="BuiltObjects"/> have taken.</summary>
+    /// <summary>The part of <see cref="MaxObjectBytes"/> that the objects built during the conversion have taken.</summary>
     public long BuiltBytes { get; set; }
 
     /// <summary>The values that were converted but may not be what was meant, in the order of the members.</summary>

@@ -20,6 +20,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "hidden":[#{}#] """,
         """ "initialized":[#{}#] """,
         """ "titled":[#{}#] """,
+        """ "grid":[[#{}#]] """,
         """ "nested":[#[{},{}]#] """,
         """ "byKey":{#"$":{}#} """,
         """ "maps":[#{}#] """,

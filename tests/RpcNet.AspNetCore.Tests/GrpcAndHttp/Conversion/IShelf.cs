@@ -177,6 +177,8 @@ public sealed class Many
 
     public List<TitledPage>? Titled { get; set; }
 
+    public TitledPage[,]? Grid { get; set; }
+
     public List<List<Wide>>? Nested { get; set; }
 
     public Dictionary<int, Wide>? ByKey { get; set; }
