@@ -8,7 +8,7 @@ using RpcNet.Messages;
 
 namespace RpcNet.AspNetCore.Json;
 
-/// <summary>How a built object reaches the call. Only generated code can take the object; Nerdbank.MessagePack builds another one.</summary>
+/// <summary>How a built object reaches the call. Nerdbank.MessagePack can't take the object, and builds another one.</summary>
 internal enum Delivery
 {
     Object,

@@ -96,7 +96,9 @@ internal sealed class MemberValue(IPropertyShape property, MemberInfo? declarati
     private sealed class Readers(Lazy<MessagePackSerializer?> withConverter) : ITypeShapeFunc
     {
         public object Invoke<T>(ITypeShape<T> typeShape, object? state = null) => new Reader((bytes, _) =>
-            withConverter.Value is { } own ? own.Deserialize(bytes, typeShape) : MessagePackRpcSerializer.Default.Deserialize<T>(ref bytes));
+            withConverter.Value is { } own
+                ? own.Deserialize(bytes, typeShape)
+                : MessagePackRpcSerializer.Default.Deserialize<T>(ref bytes));
     }
 
     private sealed class Writer(IBufferWriter<byte> output, MessagePackSerializer? withConverter) : ITypeShapeFunc

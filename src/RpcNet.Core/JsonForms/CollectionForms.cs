@@ -45,7 +45,8 @@ internal sealed class ListForm : JsonForm
             if (seen is not null)
             {
                 // The MessagePack of a built object has a number of its own, so such items are compared by their JSON.
-                var key = payload.BuiltBytes == builtBytes ? payload.Buffer.WrittenSpan[item..] : payload.Source[text..(int)json.BytesConsumed];
+                var hasBuilt = payload.BuiltBytes != builtBytes;
+                var key = hasBuilt ? payload.Source[text..(int)json.BytesConsumed] : payload.Buffer.WrittenSpan[item..];
                 if (IsIgnoredRepeat(Encoding.Latin1.GetString(key), item..payload.Buffer.Count, seen, payload))
                 {
                     payload.Buffer.Truncate(item);
@@ -87,7 +88,8 @@ internal sealed class ListForm : JsonForm
 
         using var limit = new AllocationLimit(payload.MaxObjectBytes);
         var first = seen[key];
-        var isIgnored = first.IgnoresRepeats ?? IgnoresRepeatOf!(payload.Buffer.WrittenMemory[first.Place], payload.Buffer.WrittenMemory[item]);
+        var bytes = payload.Buffer.WrittenMemory;
+        var isIgnored = first.IgnoresRepeats ?? IgnoresRepeatOf!(bytes[first.Place], bytes[item]);
         seen[key] = first with { IgnoresRepeats = isIgnored };
         return isIgnored;
     }

@@ -78,13 +78,23 @@ internal sealed class LossProof(TypeTable types, ITypeSymbol type, Func<ISymbol,
     };
 
     /// <summary>Whether the type or its items can't be sent, like a logger, a delegate or a Lazy. Such a field may hold no data.</summary>
-    private static bool IsService(ITypeSymbol held) =>
-        Symbols.WithoutNullable(CollectionForm.Of(held)?.Element ?? held) is INamedTypeSymbol { TypeKind: not TypeKind.Enum } item
-        && CollectionForm.Of(item) is null
-        && (FrameworkTypes.Contains(item)
-            ? !(FrameworkTypes.IsScalar(item.ToDisplayString(Symbols.Readable))
-                || FrameworkTypes.IsTransparent(item) || FrameworkTypes.IsTuple(item))
-            : item.IsReferenceType && !DerivedTypes.AreNamed(item) && (item.IsAbstract || !ShowsData(item)));
+    private static bool IsService(ITypeSymbol held)
+    {
+        var element = Symbols.WithoutNullable(CollectionForm.Of(held)?.Element ?? held);
+        if (element is not INamedTypeSymbol { TypeKind: not TypeKind.Enum } item || CollectionForm.Of(item) is not null)
+        {
+            return false;
+        }
+
+        if (FrameworkTypes.Contains(item))
+        {
+            var isScalar = FrameworkTypes.IsScalar(item.ToDisplayString(Symbols.Readable));
+            return !(isScalar || FrameworkTypes.IsTransparent(item) || FrameworkTypes.IsTuple(item));
+        }
+
+        var hasMembersToSend = DerivedTypes.AreNamed(item) || (!item.IsAbstract && ShowsData(item));
+        return item.IsReferenceType && !hasMembersToSend;
+    }
 
     private static bool ShowsData(INamedTypeSymbol item) => Storage.Hierarchy(item).Where(static t => !FrameworkTypes.Contains(t))
         .SelectMany(static t => t.GetMembers())
