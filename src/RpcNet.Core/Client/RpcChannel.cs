@@ -19,8 +19,8 @@ namespace RpcNet.Client;
 /// </para>
 /// <para>All members may be called concurrently. A process needs only one channel per target.</para>
 /// <para>
-/// Dispose the channel when you're done. Otherwise its connections stay open until a garbage collection finds that the channel, its
-/// clients and its calls are no longer in use.
+/// A connection closes after 30 s without calls. Dispose the channel when you're done. Otherwise it follows its target's servers until
+/// a garbage collection finds that the channel, its clients and its calls are no longer in use.
 /// </para>
 /// </remarks>
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
@@ -103,7 +103,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>The target's known servers.</summary>
     public ImmutableArray<RpcEndpoint> Endpoints => _selector.Endpoints;
 
-    /// <summary>Whether a connection is ready for calls.</summary>
+    /// <summary>Whether a connection is ready for calls. False after 30 s without calls, until the next call connects again.</summary>
     public bool IsReady => !_context.IsClosed && Endpoints.Any(_subchannels.IsConnected);
 
     /// <summary>Unary calls in flight on this channel's connections. Streams aren't counted.</summary>
@@ -120,7 +120,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 
     internal IReadOnlyList<IRpcFilter> Filters => _filters.All;
 
-    private IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
+    internal IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
 
     /// <summary>Creates a client of a contract.</summary>
     /// <exception cref="InvalidOperationException">The interface isn't a contract.</exception>

@@ -31,6 +31,7 @@ public sealed class RpcChannelOptions
     public RpcCompressionOptions Compression { get; init; } = new();
 
     /// <summary>The number of connections to each server. Calls are spread over them.</summary>
+    /// <remarks>The channel adds further ones while all streams are in use, and closes a connection after 30 s without calls.</remarks>
     /// <value>Default 1; 1 … 64.</value>
     [AllowedRange(1, 64)]
     public int Connections { get; init; } = 1;
@@ -57,13 +58,8 @@ public sealed class RpcChannelOptions
     public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>How often an idle connection sends a keep-alive.</summary>
-    /// <value>Shorter than <see cref="IdleTimeout"/>. Default 1 s, and about 10 s after half a minute without calls.</value>
-    public TimeSpan KeepAliveInterval { get => StatedKeepAliveInterval ?? DefaultKeepAliveInterval; init => StatedKeepAliveInterval = value; }
-
-    /// <summary>A connection with a stated interval doesn't rest.</summary>
-    internal TimeSpan? StatedKeepAliveInterval { get; init; }
-
-    internal TimeSpan DefaultKeepAliveInterval { get; init; } = TimeSpan.FromSeconds(1);
+    /// <value>Default 1 s; shorter than <see cref="IdleTimeout"/>.</value>
+    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Bytes that the server may send on one stream before the client has read them.</summary>
     /// <value>Default 1 MiB; 16 KiB … 1 GiB.</value>
@@ -159,14 +155,14 @@ public sealed class RpcChannelOptions
     /// <summary>Null unless the target's servers are agents.</summary>
     internal AgentBorder? AgentBorder { get; init; }
 
-    /// <summary>Where the channel is counted.</summary>
-    internal OpenChannels OpenChannels { get; init; } = OpenChannels.OfProcess;
-
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;
 
     /// <summary>What the resolver knows about the server.</summary>
     internal ResolvedEndpoint? Resolved { get; private set; }
+
+    /// <summary>Whether the server is a member or an agent.</summary>
+    internal bool IsServerInCluster => Resolved is { Expected: not null } or { Route: not (null or WebSocketEndPoint) };
 
     /// <summary>The serializer for a method's calls. RpcNet's built-in services always use the default one.</summary>
     internal IRpcSerializer SerializerOf(RpcMethod method)

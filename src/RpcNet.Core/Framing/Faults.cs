@@ -13,6 +13,9 @@ internal static class Faults
     /// <summary>The reason of a GOAWAY whose server goes on running. Clients recognize it by this text.</summary>
     public const string MaxAge = "the connection has reached its maximum age";
 
+    /// <summary>Why a client retires a connection that has had no calls.</summary>
+    public const string Idle = "the connection was idle";
+
     public static RpcFaultException ToException(in FrameHeader header, in FrameExtension extension)
     {
         var status = header.Argument is > 0 and <= (uint)RpcStatusCode.Unauthenticated

@@ -164,16 +164,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             return;
         }
 
-        // A full server must know which clients are silent, so its connections don't rest.
-        var serving = new ServerConnection(this, connection, () => _admission.IsFull(address), _time, _logger);
-        if (_admission.IsFull(address))
-        {
-            foreach (var (_, other) in _connections)
-            {
-                other.Wake();
-            }
-        }
-
+        var serving = new ServerConnection(this, connection, _time, _logger);
         _connections[connection] = serving;
         ConnectionMetrics.Server.Add(serving);
         try

@@ -34,9 +34,6 @@ internal sealed class ClientLimit(int limit)
         }
     }
 
-    /// <summary>Whether one more from this address would be refused.</summary>
-    public bool IsFull(IPAddress address) => Volatile.Read(ref _count) >= limit || IsNetworkFull(address);
-
     /// <summary>Whether the address's network has reached its own limit.</summary>
     public bool IsNetworkFull(IPAddress address)
     {

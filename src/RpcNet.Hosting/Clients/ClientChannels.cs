@@ -254,7 +254,7 @@ internal sealed class ClientChannels(
         ConnectTimeout = client.ConnectTimeout,
         IdleTimeout = settings.Options.Transport.IdleTimeout,
         PauseTimeout = _pauseTimeout,
-        DefaultKeepAliveInterval = settings.Options.Transport.KeepAliveInterval,
+        KeepAliveInterval = settings.Options.Transport.KeepAliveInterval,
         StreamReceiveWindow = settings.Options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,

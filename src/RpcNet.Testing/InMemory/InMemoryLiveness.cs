@@ -28,7 +28,7 @@ internal sealed class InMemoryLiveness(TransportConnectionOptions options, TimeP
         Watch = idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(idleTimeout, time) { CanWait = true };
         _lastHeard = _lastPing = time.GetTimestamp();
         _timer = time.CreateTimer(static action => ((Action)action!)(), onTimer, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Arm(Watch?.FirstCheck ?? TimeSpan.MaxValue);
+        Arm(Watch?.OverdueAfter ?? TimeSpan.MaxValue);
     }
 
     public void OnHeard()

@@ -222,62 +222,21 @@ public sealed class StrangerTests
     [InlineData(Door.HttpForwarded, RpcMethodKind.ClientStreaming)]
     [InlineData(Door.Gateway, RpcMethodKind.Unary)]
     [InlineData(Door.Gateway, RpcMethodKind.Bidirectional)]
-    public async Task Calls_BeyondAllConnections_AreRefused_UntilOthersEnd(Door door, RpcMethodKind kind)
+    public async Task Calls_ThatFillManyConnections_LeaveOtherCallsAlone_AndFailWithTheirWorker(Door door, RpcMethodKind kind)
     {
         const int PerConnection = 12;
         await using var deployment = await new Deployment
         {
             ConfigureWorker = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = PerConnection),
         }.StartAsync();
-        var server = deployment.Worker.Services.GetRequiredService<RpcServer>();
         await AssertServedAsync(deployment, [door]);
 
-        // The director and the front end may start to watch the worker's load a second later, which can take a connection each.
-        var reporter = deployment.Worker.Services.GetRequiredService<WorkerLoadReporter>();
-        await Eventually.True(() => reporter.Watchers == 2);
-        var connections = server.Connections;
-        using var leave = new CancellationTokenSource();
-        var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), leave.Token);
+        var idle = await HoldAsync(deployment, door, kind, 10 * PerConnection, CancellationToken.None);
 
-        var refused = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => deployment.CallAsync(door, new Call(kind))));
-
-        Assert.All(refused, static outcome => Assert.Equal(RpcStatusCode.ResourceExhausted, outcome.Status));
-        Assert.InRange(deployment.Front.Log.Entries.Count(static e => e.Id.Id == 6001), door.IsHttp() ? 1 : 0, refused.Length / 2);
-        await AssertServedAsync(deployment, [Door.Contract, Door.Grpc]);
-        await leave.CancelAsync();
-        await Task.WhenAll(idle);
-        await Eventually.True(() => server.Connections == connections);
-        await AssertServedAsync(deployment, [door]);
-    }
-
-    [Theory(Timeout = Limit)]
-    [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
-    [TierData(Tier.Nightly, Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
-    [TierData(Tier.Nightly, Door.Gateway, RpcMethodKind.ClientStreaming)]
-    [TierData(Tier.Nightly, Door.Gateway, RpcMethodKind.Bidirectional)]
-    public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
-    {
-        const int PerConnection = 4;
-        await using var deployment = await new Deployment
-        {
-            ConfigureWorker = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = PerConnection),
-        }.StartAsync();
-        await AssertServedAsync(deployment, [door]);
-        var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), CancellationToken.None);
-
-        await deployment.AddWorkerAsync();
-        await Eventually.True(() => deployment.CallAsync(door, new Call(kind)).Result.Status == RpcStatusCode.Ok);
-        for (var i = 0; i < 10; i++)
-        {
-            Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(kind))).Status);
-        }
-
-        deployment.Script.OnCall = static (_, _) => throw new RpcFaultException(RpcStatusCode.NotFound, "It has run twice.");
+        await AssertServedAsync(deployment, [door, Door.Contract, Door.Grpc]);
+        Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(Door.Contract, new Call(RpcMethodKind.Unary))).Status);
         deployment.Kill(deployment.Worker);
-
         Assert.All(await Task.WhenAll(idle), static outcome => Assert.Equal(RpcStatusCode.Unavailable, outcome.Status));
-        deployment.Script.OnCall = static (_, _) => Task.CompletedTask;
-        await AssertServedAsync(deployment, [door]);
     }
 
     private static async Task AssertServedAsync(Deployment deployment, Door[] doors)

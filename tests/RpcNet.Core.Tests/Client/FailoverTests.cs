@@ -150,17 +150,6 @@ public sealed class FailoverTests
         Assert.Equal((result, time), (call.Result, call.Time));
     }
 
-    [Theory]
-    [InlineData(30_000, 200, "a", 251)]
-    [InlineData(30_000, 750, "b", 251)]
-    [InlineData(200, 750, "b", 101)]
-    public void Call_AfterARest_WaitsForTheAnswerAsForAConnection(int timeout, double answerAt, string result, double time)
-    {
-        var call = new ScriptedCall(Until(answerAt, Link.Waking), new("b")) { Timeout = TimeSpan.FromMilliseconds(timeout) }.Run();
-
-        Assert.Equal((result, time), (call.Result, call.Time));
-    }
-
     [Fact]
     public void Call_WithoutADeadline_WaitsForMemoryAHundredSeconds()
     {

@@ -80,7 +80,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         for (var steps = 0; Result is null; steps++)
         {
             Assert.True(steps < 10_000, "The call spins.");
-            servers.Where(s => s.Connection(Time) is not (Link.Connecting or Link.Waking or Link.Silent)).ToList()
+            servers.Where(s => s.Connection(Time) is not (Link.Connecting or Link.Silent)).ToList()
                 .ForEach(failover.OnConnectingEnded);
             var server = kept ?? servers.FirstOrDefault(s => !failover.Excluded.Contains(s));
             var step = failover.Slots.Route is { } line
@@ -89,7 +89,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
             Sends += step.Kind == StepKind.Send ? 1 : 0;
             step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
             Assert.NotEmpty(step.Reason);
-            kept = step.Kind is StepKind.WaitForCandidate or StepKind.WaitForAnswer ? server : null;
+            kept = step.Kind == StepKind.WaitForCandidate ? server : null;
             Time = Math.Min(Time + Math.Ceiling(step.Duration.TotalMilliseconds), Timeout.TotalMilliseconds);
             Fault = step.Fault;
             Result ??= Fault?.Status.ToString();

@@ -1,10 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using RpcNet.Client;
-using RpcNet.Client.Internal;
-using RpcNet.Hosting.Tests.Calls.Slots;
 using RpcNet.Hosting.Tests.Calls.Support;
 using RpcNet.Server;
 using RpcNet.Testing;
@@ -26,12 +22,6 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
     private readonly ConcurrentStack<IAsyncDisposable> _owned = new();
     private readonly InMemoryTransport _memory = new InMemoryNetwork().CreateTransport("host");
     private readonly Exchange _exchange = new();
-    private readonly FakeTimeProvider _time = new();
-    private readonly WarningLog _log = new();
-    private readonly OpenChannels _open;
-    private int _collections;
-
-    public ForgottenChannelTests() => _open = new OpenChannels(_time, () => _collections++);
 
     public async ValueTask DisposeAsync()
     {
@@ -117,52 +107,6 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
         }
     }
 
-    [Fact]
-    public async Task Channels_ThatPileUp_RequestACollectionAndWarnOnce()
-    {
-        var channels = Create(OpenChannels.FirstThreshold);
-        _time.Advance(OpenChannels.MinAge);
-        Assert.Equal(1, _collections);
-        channels.Clear();
-        await CollectUntilAsync(() => _log.Ids.Count > 1, static () => "the warning");
-        Assert.Equal([1021, 1020], _log.Ids);
-    }
-
-    [Fact]
-    public async Task Channels_ShortLivedOrToDifferentTargets_CauseNothing()
-    {
-        var channels = Create(100);
-        _time.Advance(OpenChannels.MinAge / 2);
-        for (var i = 0; i < channels.Count; i++)
-        {
-            await channels[i].DisposeAsync();
-            _open.Add($"server-{i}", _log);
-        }
-
-        _time.Advance(OpenChannels.MinAge);
-        Assert.Equal(0, _collections);
-        Assert.Empty(_log.Ids);
-    }
-
-    [Theory]
-    [InlineData(false, 5)]
-    [InlineData(true, 6)]
-    public void Collections_ThatFindNothing_BecomeRare(bool areForgotten, int collections)
-    {
-        var entries = AddOld(1000);
-        entries[1..].ForEach(e => _open.Remove(e, areForgotten));
-        AddOld(OpenChannels.FirstThreshold);
-        Assert.Equal(collections, _collections);
-        Assert.Distinct(_log.Ids);
-
-        List<OpenChannels.Entry> AddOld(int count)
-        {
-            var added = Enumerable.Range(0, count).Select(_ => _open.Add("server", _log)).ToList();
-            _time.Advance(OpenChannels.MinAge);
-            return added;
-        }
-    }
-
     private static Task CollectUntilAsync(Func<bool> condition, Func<string> describe) => Eventually.True(
         () =>
         {
@@ -178,12 +122,6 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
         new CancellationTokenSource(Eventually.Limit).Token,
         describe,
         interval: TimeSpan.FromMilliseconds(100));
-
-    private List<RpcChannel> Create(int count)
-    {
-        var loggers = new LoggerFactory([_log]);
-        return [.. Enumerable.Range(0, count).Select(_ => new RpcChannel(_memory, CreateOptions("host:1"), loggers))];
-    }
 
     private async Task<(string Name, RpcServer Server)> UseAndForgetAsync(ITransport engine, TargetKind target)
     {
@@ -221,7 +159,7 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
         return (server, new IPEndPoint(address, listener.LocalEndPoint.Port));
     }
 
-    private RpcChannelOptions CreateOptions(RpcTarget target, params IRpcFilter[] filters) => new()
+    private static RpcChannelOptions CreateOptions(RpcTarget target, params IRpcFilter[] filters) => new()
     {
         Target = target,
         Tls = new TlsClientOptions
@@ -231,6 +169,5 @@ public sealed class ForgottenChannelTests : IAsyncDisposable
             SelectIdentity = static () => TestCertificates.Shared.Client,
         },
         Filters = filters,
-        OpenChannels = _open,
     };
 }

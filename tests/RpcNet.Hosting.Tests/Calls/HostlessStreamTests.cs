@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Hosting.Tests.Calls.Slots;
-using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
@@ -35,67 +34,54 @@ public sealed class HostlessStreamTests : IAsyncDisposable
     private readonly Stack<IAsyncDisposable> _owned = [];
     private readonly List<IAsyncEnumerator<int>> _subscriptions = [];
     private readonly WarningLog _log = new();
+    private Task _turn = Task.CompletedTask;
+    private int _turns;
 
     [Theory]
     [InlineData(4)]
     [InlineData(DefaultLimit + 10)]
-    public async Task Streams_UpToAStatedLimit_RunAndThenCauseAWarning(int limit)
+    public async Task Streams_BeyondAStatedLimit_Run(int limit)
     {
-        var server = await ServeAsync(id: 1, new RpcLimits { CallsPerConnection = limit });
-        var client = Connect(_network.CreateTransport("client"), server);
-        await SubscribeAsync(client, limit);
+        var client = Connect(_network.CreateTransport("client"), await ServeAsync(id: 1, new RpcLimits { CallsPerConnection = limit }));
 
-        await AssertWaitsAsync(client.StoreAsync(Large), $"CallsPerConnection to {limit}.");
+        await SubscribeAsync(client, (2 * limit) + 1);
+
+        Assert.Equal(1, await Eventually.Soon(client.StoreAsync(Large)));
+        Assert.Empty(_log.Texts);
     }
 
     [Fact]
-    public async Task Call_AtAServerWhoseHandlersFillItsHeap_Waits()
-    {
-        var memory = new MemoryBudget(stated: null, new HeapRoom(limit: 192 << 20, static () => 100 << 20));
-        var client = Connect(_network.CreateTransport("client"), await ServeAsync(id: 1, new RpcLimits(), memory));
-        await SubscribeAsync(client, DefaultLimit);
-
-        await AssertWaitsAsync(client.StoreAsync(Large), "or is short of memory");
-    }
-
-    [Fact]
-    public async Task Streams_WhoseReadersFillTheClientsHeap_GetOnlyItsRoom()
-    {
-        // The heap has room for 108 MiB, which is a fifth more than the readers of the first connection use.
-        var added = 0;
-        var heap = new HeapRoom(limit: 192 << 20, () => Volatile.Read(ref added) == 0 ? 90 << 20 : 108 << 20);
-        var server = await ServeAsync(id: 1, new RpcLimits());
-        var client = Connect(_network.CreateTransport("client"), server, new MemoryBudget(stated: null, heap));
-        await SubscribeAsync(client, DefaultLimit);
-
-        for (var i = 0; i < DefaultLimit / 2; i++)
-        {
-            _ = ReadAsync();
-        }
-
-        await Eventually.True(() => _log.Texts.Any(text => text.Contains("this process is short", StringComparison.Ordinal)));
-        await Eventually.True(() => Volatile.Read(ref added) >= DefaultLimit / 5);
-        Assert.Equal(DefaultLimit / 5, Volatile.Read(ref added));
-
-        async Task ReadAsync()
-        {
-            await foreach (var _ in client.FollowAsync())
-            {
-                Interlocked.Increment(ref added);
-            }
-        }
-    }
-
-    [Fact]
-    public async Task Call_ThatNeedsASlot_DoesNotMoveToAnotherServer()
+    public async Task Calls_ThatNeedASlotAtAnotherServer_TakeTurnsThere()
     {
         var first = await ServeAsync(id: 1, new RpcLimits());
         var second = await ServeAsync(id: 2, new RpcLimits());
         var client = Connect(new LoadBalancer(_network.CreateTransport("client"), second), first);
         await SubscribeAsync(client, DefaultLimit);
 
-        Assert.Equal(2, await Eventually.Soon(client.StoreAsync(Large)));
-        await AssertWaitsAsync(client.StoreInTurnAsync(Large), "has reached another server");
+        var servers = await Eventually.Soon(Task.WhenAll(Enumerable.Range(0, 20).Select(_ => client.StoreInTurnAsync(Large))));
+
+        Assert.Equal([2], servers.Distinct());
+    }
+
+    [Fact]
+    public async Task Call_WithATicketOfAFullConnectionsServer_WaitsForThatConnection()
+    {
+        var first = await ServeAsync(id: 1, new RpcLimits { CallsPerConnection = 4 });
+        var second = await ServeAsync(id: 2, new RpcLimits());
+        var client = Connect(new LoadBalancer(_network.CreateTransport("client"), second), first);
+        var release = new TaskCompletionSource();
+        _turn = release.Task;
+        var running = client.StoreInTurnAsync([]);
+        await Eventually.True(() => _turns == 1);
+        await SubscribeAsync(client, 4);
+
+        // The call's ticket needs a stream to the first server, on which it waits for its turn.
+        var waiting = client.StoreInTurnAsync([]);
+        await Eventually.True(() => _log.Texts.Any(static text => text.Contains("has reached another server", StringComparison.Ordinal)));
+        await _subscriptions[0].DisposeAsync();
+        release.SetResult();
+
+        Assert.Equal((1, 1), (await Eventually.Soon(running), await Eventually.Soon(waiting)));
     }
 
     [Fact]
@@ -121,14 +107,6 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         }
     }
 
-    private async Task AssertWaitsAsync(Task<int> call, string reason)
-    {
-        await Eventually.True(() => _log.Texts.Any(text => text.Contains(reason, StringComparison.Ordinal)));
-        Assert.False(call.IsCompleted);
-        await _subscriptions[0].DisposeAsync();
-        Assert.Equal(1, await Eventually.Soon(call));
-    }
-
     private async Task SubscribeAsync(IFeeds client, int count)
     {
         for (var i = 0; i < count; i++)
@@ -138,27 +116,27 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         }
     }
 
-    private async Task<IPEndPoint> ServeAsync(int id, RpcLimits limits, MemoryBudget? memory = null)
+    private async Task<IPEndPoint> ServeAsync(int id, RpcLimits limits)
     {
         var transport = _network.CreateTransport($"server-{id}");
-        var options = new RpcServerOptions { Limits = limits, Memory = memory ?? MemoryBudget.Process };
-        var server = new RpcServer(new RpcServiceMap().AddService<IFeeds>(new Feeds(id)).AddBuiltInServices(), options);
+        var options = new RpcServerOptions { Limits = limits };
+        var server = new RpcServer(new RpcServiceMap().AddService<IFeeds>(new Feeds(this, id)).AddBuiltInServices(), options);
         var tls = new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server };
         var listener = await RpcListener.StartAsync(transport, new IPEndPoint(transport.Address, 0), tls, [server]);
         _owned.Push(listener);
         return new IPEndPoint(transport.Address, listener.LocalEndPoint.Port);
     }
 
-    private IFeeds Connect(ITransport transport, IPEndPoint server, MemoryBudget? memory = null)
+    private IFeeds Connect(ITransport transport, IPEndPoint server)
     {
         var tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust };
-        var options = new RpcChannelOptions { Target = server, Tls = tls, Memory = memory ?? MemoryBudget.Process };
+        var options = new RpcChannelOptions { Target = server, Tls = tls };
         var channel = new RpcChannel(transport, options, new LoggerFactory([_log]));
         _owned.Push(channel);
         return channel.CreateClient<IFeeds>();
     }
 
-    private sealed class Feeds(int id) : IFeeds
+    private sealed class Feeds(HostlessStreamTests test, int id) : IFeeds
     {
         public async IAsyncEnumerable<int> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
@@ -168,7 +146,13 @@ public sealed class HostlessStreamTests : IAsyncDisposable
 
         public Task<int> StoreAsync(byte[] data) => Task.FromResult(id);
 
-        public Task<int> StoreInTurnAsync(byte[] data) => Task.FromResult(id);
+        public async Task<int> StoreInTurnAsync(byte[] data)
+        {
+            Interlocked.Increment(ref test._turns);
+            await Task.Delay(1);
+            await test._turn;
+            return id;
+        }
     }
 
     private sealed class HookedTransport(ITransport engine) : ITransport

@@ -8,12 +8,11 @@ public sealed class PeerWatchTests
     private readonly FakeTimeProvider _time = new();
     private readonly PeerWatch _watch;
     private TimeSpan _silence;
-    private TimeSpan _roundTrip;
     private int _pings;
 
     public PeerWatchTests()
     {
-        _watch = new PeerWatch(TimeSpan.FromSeconds(2.5), _time) { CanWait = true, Ping = () => _pings++, RestChanged = static () => { } };
+        _watch = new PeerWatch(TimeSpan.FromSeconds(2.5), _time) { CanWait = true, Ping = () => _pings++ };
         _watch.SetTimeouts(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(40));
     }
 
@@ -95,89 +94,10 @@ public sealed class PeerWatchTests
         Assert.Equal(TimeSpan.FromSeconds(37.5), Run());
     }
 
-    [Fact]
-    public void Rest_PostponesEachVerdictByLessThanTenSeconds()
-    {
-        Assert.True(_watch.TryRest());
-        Assert.Equal(TimeSpan.FromSeconds(10), Run(until: () => _watch.Status.State == PeerState.Overdue));
-        Assert.Equal(TimeSpan.FromSeconds(10.75), Run(until: () => _watch.IsSilent));
-        Assert.Equal(TimeSpan.FromSeconds(48.25), Run());
-    }
-
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(9)]
-    public void EndOfARest_GivesThePeerTheSameTimeForItsAnswerWheneverItWasLastHeard(double seconds)
-    {
-        _watch.TryRest();
-        var wokenAt = _silence = TimeSpan.FromSeconds(seconds);
-
-        _watch.EndRest(asksPeer: true);
-
-        Assert.Equal((TimeSpan.FromSeconds(0.75), 2), (Run(until: () => _watch.IsSilent) - wokenAt, _pings));
-    }
-
-    [Theory]
-    [InlineData(0.3)]
-    [InlineData(2)]
-    public void EndOfARest_AllowsForTheRoundTrip(double seconds)
-    {
-        _watch.TryRest();
-        _roundTrip = TimeSpan.FromSeconds(seconds);
-
-        _watch.EndRest(asksPeer: true);
-
-        Assert.Equal(_roundTrip + TimeSpan.FromSeconds(0.75), Run(until: () => _watch.IsSilent));
-    }
-
-    [Fact]
-    public void Rest_WithAShortIdleTimeout_LastsFourOfThem()
-    {
-        _watch.SetTimeouts(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(40));
-        _watch.TryRest();
-
-        Assert.Equal(TimeSpan.FromSeconds(2), Run(until: () => _watch.Status.State == PeerState.Overdue));
-    }
-
-    [Fact]
-    public void EndOfARest_TakesNoPacketForAnAnswerBeforeThePingIsSent()
-    {
-        _watch.TryRest();
-        _watch.EndRest(asksPeer: true);
-
-        _watch.OnHeard();
-        Assert.Equal(PeerState.Overdue, _watch.Status.State);
-        _watch.Check(TimeSpan.Zero);
-        _watch.OnHeard();
-
-        Assert.Equal((PeerState.Alive, 1), (_watch.Status.State, _pings));
-        Assert.Equal(TimeSpan.FromSeconds(2.5), Run(until: () => _watch.IsSilent));
-    }
-
-    [Fact]
-    public void Rest_IsRefusedToADoubtedPeerAndWithoutAPauseTimeout()
-    {
-        _watch.OnHint();
-        Assert.False(_watch.TryRest());
-        _watch.OnHeard();
-        _watch.SetTimeouts(TimeSpan.MaxValue, TimeSpan.Zero);
-        Assert.False(_watch.TryRest());
-    }
-
-    [Fact]
-    public void Rest_NeverLengthensKeepAlivesThatAreRareAnyway()
-    {
-        var watch = new PeerWatch(TimeSpan.FromSeconds(75), _time) { CanWait = true, RestChanged = static () => { } };
-        watch.SetTimeouts(TimeSpan.MaxValue, Timeout.InfiniteTimeSpan);
-        Assert.False(watch.TryRest());
-    }
-
     /// <summary>Checks whenever the watch asks for it. Returns the silence at which the peer is lost or the condition holds.</summary>
     private TimeSpan Run(Func<bool>? until = null)
     {
-        while (_watch.Check(_silence, _roundTrip) is { } wait && until?.Invoke() != true)
+        while (_watch.Check(_silence) is { } wait && until?.Invoke() != true)
         {
             Assert.InRange(_silence, TimeSpan.Zero, TimeSpan.FromHours(1));
             _silence += wait;

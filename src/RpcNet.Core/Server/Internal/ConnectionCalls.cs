@@ -1,5 +1,4 @@
 using RpcNet.Transports;
-using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -9,7 +8,6 @@ internal sealed class ConnectionCalls
     private readonly ServerGate _server;
     private readonly ConnectionGate _gate;
     private readonly Dispatcher _dispatcher;
-    private readonly ConnectionRest _rest;
     private readonly int _limit;
     private readonly SemaphoreSlim _streams;
     private readonly RunningCalls _running = new();
@@ -18,12 +16,11 @@ internal sealed class ConnectionCalls
     private int _onStreams;
     private int _builtIn;
 
-    public ConnectionCalls(ServerGate server, ConnectionGate gate, Dispatcher dispatcher, ConnectionRest rest, int limit)
+    public ConnectionCalls(ServerGate server, ConnectionGate gate, Dispatcher dispatcher, int limit)
     {
         _server = server;
         _gate = gate;
         _dispatcher = dispatcher;
-        _rest = rest;
         _limit = limit;
         _streams = new SemaphoreSlim(limit);
         Ended = _ended.Token;
@@ -55,7 +52,6 @@ internal sealed class ConnectionCalls
             HasCalledApplication = true;
         }
 
-        _ = _rest.Wake();
         _running.Start();
         if (_gate.Refusal is { } reason)
         {

@@ -22,7 +22,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private readonly RpcLimits _limits;
     private readonly ConnectionCaller _caller;
     private readonly ConnectionGate _gate;
-    private readonly ConnectionRest _rest;
     private readonly ConnectionCalls _calls;
     private readonly ConnectionMemory _memory;
     private readonly ServerControl _control;
@@ -31,7 +30,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private PauseTolerance? _pauses;
     private volatile bool _hasTimedOut;
 
-    public ServerConnection(RpcServer server, ITransportConnection transport, Func<bool> isFull, TimeProvider time, ILogger logger)
+    public ServerConnection(RpcServer server, ITransportConnection transport, TimeProvider time, ILogger logger)
     {
         _server = server;
         _transport = transport;
@@ -47,9 +46,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         };
         _caller = new ConnectionCaller(transport, options, server.Host);
         _gate = new ConnectionGate(server.Gate, server.Host, _caller, time, server.DrainStarted);
-        _rest = new ConnectionRest(
-            transport, startsCalls: false, () => _calls is not { Running: 0 } || !arrivals.IsEmpty || isFull(), time);
-        _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _rest, _limits.CallsPerConnection);
+        _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _limits.CallsPerConnection);
         _memory = new ConnectionMemory(options.Memory, server.Memory, arrivals);
         _control = new ServerControl(transport, _gate, errors, DescribeServer);
         _lanes = new ServerLanes(server.Dispatcher.Stalls, errors);
@@ -72,9 +69,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     long IMeasuredConnection.QueuedBytes => _lanes.QueuedBytes;
 
-    /// <summary>Ends the connection's rest, so that a silent client is noticed soon.</summary>
-    public void Wake() => _ = _rest.Wake();
-
     /// <summary>Accepts the client's streams until the connection ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -89,7 +83,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             while (true)
             {
                 var stream = await _transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);
-                _ = _rest.Wake();
                 _tasks.Add(_streams.ServeAsync(stream, _calls.Ended, cancellationToken));
             }
         }
@@ -103,7 +96,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
-            _rest.Dispose();
             await closed.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
             _server.SilentClients.Set(_transport, isSilent: false);
@@ -131,8 +123,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             return true;
         }
 
-        // A silent client must be noticed soon, or it would hold up the stop.
-        _ = _rest.Wake();
         var drained = false;
         var hadCalls = _calls.HasApplicationCalls || !_memory.Arrivals.IsEmpty;
         try
@@ -176,7 +166,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         IsUnhealthy = _server.IsUnhealthy,
         OwnAddress = TcpRoute.HashOf(_transport.LocalEndPoint.Address),
         PauseTimeout = _server.Options.PauseTimeout,
-        SpareCalls = SpareCalls.Count(_limits.CallsPerConnection, _server.Gate.ShareInUse, _server.Options.Memory.ShareOfHeapInUse),
+        SpareCalls = _limits.CallsPerConnection,
     };
 
     private ConnectionParts Negotiate(PeerSettings client)

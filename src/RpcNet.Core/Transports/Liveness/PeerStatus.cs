@@ -61,8 +61,6 @@ internal sealed class PeerStatus
     /// <summary>Waits until the peer isn't silent.</summary>
     public Task WhenHeardAsync(CancellationToken cancellationToken) => WhenAsync(static s => s != PeerState.Silent, cancellationToken);
 
-    public Task WhenAliveAsync(CancellationToken cancellationToken) => WhenAsync(static s => s == PeerState.Alive, cancellationToken);
-
     private async Task WhenAsync(Func<PeerState, bool> isAwaited, CancellationToken cancellationToken)
     {
         for (var phase = _phase; !isAwaited(phase.State); phase = _phase)

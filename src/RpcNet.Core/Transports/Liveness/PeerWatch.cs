@@ -16,14 +16,8 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     private const double LateShare = 0.15;
     private const double PingShare = 0.05;
 
-    // A shorter idle timeout says that failures should be noticed sooner, so it shortens the rest too.
-    private const double IdleTimeoutsPerRest = 4;
-
     // An answer to the first ping can't be told from the last packets of a dead process. The second one can be lost.
     private const int Pings = 3;
-
-    // Address translators and proxies remember a flow for longer. ICE relies on 15 s (RFC 8445 section 11).
-    private static readonly TimeSpan s_longestRest = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
 
@@ -32,10 +26,6 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     private TimeSpan? _expectedCheck;
     private bool _owesPing;
     private bool _isUdpRefused;
-    private long _restTicks;
-    private long _roundTripTicks;
-    private volatile bool _mustAsk;
-    private volatile bool _isWaking;
 
     // An inquiry follows a refusal, and finds out by pings whether the refusal is true.
     private volatile bool _isInquiring;
@@ -58,19 +48,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     /// <summary>Tells the engine that <see cref="IdleTimeout"/> or <see cref="PauseTimeout"/> has changed.</summary>
     public Action? TimeoutsChanged { get; init; }
 
-    /// <summary>
-    /// Tells the engine that <see cref="Rest"/> has changed, and to call <see cref="Check"/> now. It must not block. Null if
-    /// the connection can't rest, for example because the peer relies on this side's keep-alives.
-    /// </summary>
-    public Action? RestChanged { get; init; }
-
     public PeerStatus Status { get; } = new();
-
-    /// <summary>The silence that doesn't count while the connection rests. The engine's keep-alives come that much later.</summary>
-    public TimeSpan Rest => new(Volatile.Read(ref _restTicks));
-
-    /// <summary>The path's round trip at the last <see cref="Check"/>. Zero if it isn't known.</summary>
-    public TimeSpan RoundTrip => new(Volatile.Read(ref _roundTripTicks));
 
     public TimeSpan IdleTimeout { get; private set; } = idleTimeout;
 
@@ -79,19 +57,14 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     public bool IsSilent => Status.State == PeerState.Silent;
 
-    /// <summary>Whether new calls wait for the answer to a ping that was sent a moment ago.</summary>
-    public bool IsAnswerAwaited => Status.State == PeerState.Doubted || (_isWaking && !IsSilent);
-
     /// <summary>Whether pings are due, so that <see cref="Check"/> must be called even if packets arrive.</summary>
-    public bool IsInquiring => _isInquiring || _mustAsk;
+    public bool IsInquiring => _isInquiring;
 
     /// <summary>Whether the connection outlasts the idle timeout. If it doesn't, the peer is always alive or lost.</summary>
     public bool ToleratesSilence => PauseTimeout == Timeout.InfiniteTimeSpan || PauseTimeout > IdleTimeout;
 
     /// <summary>The silence after which the engine must call <see cref="Check"/>.</summary>
-    public TimeSpan FirstCheck => Rest + OverdueAfter;
-
-    private TimeSpan OverdueAfter => OverdueShare * IdleTimeout;
+    public TimeSpan OverdueAfter => OverdueShare * IdleTimeout;
 
     public static PeerWatch? Of(ITransportConnection connection) => (connection as IWatchedConnection)?.Watch;
 
@@ -104,41 +77,6 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         TimeoutsChanged?.Invoke();
     }
 
-    /// <summary>Makes keep-alives rare, until <see cref="EndRest"/>. Returns false if that isn't possible now.</summary>
-    public bool TryRest()
-    {
-        lock (_gate)
-        {
-            var isWell = Status.State == PeerState.Alive && !_isInquiring;
-            var rest = Min(IdleTimeoutsPerRest * IdleTimeout, s_longestRest) - OverdueAfter;
-            if (RestChanged is null || !ToleratesSilence || !isWell || rest <= TimeSpan.Zero)
-            {
-                return false;
-            }
-
-            Volatile.Write(ref _restTicks, rest.Ticks);
-        }
-
-        RestChanged();
-        return true;
-    }
-
-    /// <param name="asksPeer">Whether the peer counts as overdue until it answers a ping. False if it has just been heard.</param>
-    public void EndRest(bool asksPeer)
-    {
-        lock (_gate)
-        {
-            Volatile.Write(ref _restTicks, 0);
-            if (asksPeer && Status.State == PeerState.Alive)
-            {
-                (_mustAsk, _isWaking) = (true, true);
-                Status.Set(PeerState.Overdue);
-            }
-        }
-
-        RestChanged?.Invoke();
-    }
-
     /// <summary>Something has arrived that only the peer can have sent. Cheap enough for every packet.</summary>
     public void OnHeard()
     {
@@ -146,16 +84,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         {
             lock (_gate)
             {
-                // What arrives before the ping has left may be as old as the rest.
-                if (_mustAsk)
-                {
-                    return;
-                }
-
                 _correction = TimeSpan.Zero;
                 _expectedCheck = null;
                 _isUdpRefused = false;
-                _isWaking = false;
                 Status.Set(PeerState.Alive);
             }
         }
@@ -188,17 +119,16 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     /// <summary>The peer's machine has said by TCP that the process has ended. That isn't authenticated.</summary>
     public void OnProcessGone() => Doubt(startsInquiry: true, isProcessGone: true);
 
-    /// <summary>ICMP has said that the peer's UDP port is closed. If a tether is open, only a firewall may have said so.</summary>
+    /// <summary>ICMP has said that the peer's UDP port is closed. A firewall can say that too.</summary>
     public void OnUdpRefused()
     {
-        var isTethered = Tether?.IsAttached == true;
-        if (isTethered)
+        if (!_isInquiring)
         {
-            // A machine that has restarted answers with a reset.
-            Tether!.KeepAlive();
+            // The tether may have died unnoticed, so it counts only if this byte arrives.
+            Tether?.KeepAlive();
         }
 
-        Doubt(startsInquiry: !isTethered, isUdpRefused: true);
+        Doubt(startsInquiry: true, isUdpRefused: true);
     }
 
     /// <summary>Returns the time until the next check, or null if the peer is lost. Earlier checks do no harm.</summary>
@@ -216,8 +146,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         bool pings;
         lock (_gate)
         {
-            Volatile.Write(ref _roundTripTicks, roundTrip.Ticks);
-            forSilence = CheckSilence(silence - Rest);
+            forSilence = CheckSilence(silence);
             forInquiry = CheckInquiry(roundTrip);
             pings = _owesPing;
             _owesPing = false;
@@ -247,14 +176,6 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     private TimeSpan? CheckSilence(TimeSpan measured)
     {
-        if (_mustAsk)
-        {
-            // The peer is overdue when its answer is.
-            var answerDueAt = measured + RoundTrip;
-            (_mustAsk, _owesPing) = (false, true);
-            (_correction, _expectedCheck) = (OverdueAfter - answerDueAt, answerDueAt);
-        }
-
         // A late check means that this process was paused itself. It has sent nothing that the peer could answer.
         var lateness = measured - (_expectedCheck ?? OverdueAfter);
         if (lateness > LateShare * IdleTimeout)
@@ -313,7 +234,14 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
         if (_pingsSent == Pings)
         {
-            return null;
+            var isOnlyUdpBlocked = !_isProcessGone && Tether?.IsAcknowledged == true;
+            if (!isOnlyUdpBlocked)
+            {
+                return null;
+            }
+
+            _isInquiring = false;
+            return TimeSpan.MaxValue;
         }
 
         var interval = (PingShare * IdleTimeout) + roundTrip;

@@ -35,6 +35,11 @@ internal sealed class Tether
 
     public bool IsAttached => Volatile.Read(ref _socket) is not null;
 
+    /// <summary>Whether the peer's machine has acknowledged all that was sent. Only Linux tells, so it's false elsewhere.</summary>
+    public bool IsAcknowledged =>
+        Volatile.Read(ref _socket) is { } socket
+        && TcpProgress.Of(socket) is { AcknowledgedBytes: > 0, IsWaiting: false, IsRetrying: false };
+
     /// <summary>Returns where the client can attach, at a server. Null if it can't.</summary>
     public Func<TetherAcceptor?>? GetAcceptor { get; set; }
 

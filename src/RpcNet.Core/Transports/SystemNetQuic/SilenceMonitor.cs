@@ -17,7 +17,7 @@ internal sealed class SilenceMonitor : IDisposable
 {
     private const int PollsPerIdleTimeout = 8;
 
-    /// <summary>New calls wait for the answer of a doubted or woken peer, so it's noticed sooner.</summary>
+    /// <summary>New calls wait for the answer of a doubted peer, so it's noticed sooner.</summary>
     private static readonly TimeSpan s_intervalInDoubt = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new();
@@ -52,7 +52,6 @@ internal sealed class SilenceMonitor : IDisposable
             Ping = Ping,
             RequestCheck = () => _timer.Set(TimeSpan.Zero),
             TimeoutsChanged = ApplyTimeouts,
-            RestChanged = ApplyTimeouts,
         };
         ApplyTimeouts();
     }
@@ -99,8 +98,7 @@ internal sealed class SilenceMonitor : IDisposable
         }
     }
 
-    private void Ping() =>
-        _parameters.SetKeepAliveInterval(Watch.Rest + NativeOptions.Silence(Watch.IdleTimeout, _keepAliveInterval).KeepAlive);
+    private void Ping() => _parameters.SetKeepAliveInterval(NativeOptions.Silence(Watch.IdleTimeout, _keepAliveInterval).KeepAlive);
 
     private void Poll()
     {
@@ -109,7 +107,6 @@ internal sealed class SilenceMonitor : IDisposable
             return;
         }
 
-        var rest = Watch.Rest;
         var counts = statistics.GetCounts(writtenBytes: 0);
         var recent = counts - _counts;
         _counts = counts;
@@ -128,14 +125,8 @@ internal sealed class SilenceMonitor : IDisposable
         }
 
         FollowRoute();
-        var interval = Watch.IsAnswerAwaited ? s_intervalInDoubt : Watch.IdleTimeout / PollsPerIdleTimeout;
-        interval += Watch.Status.State == PeerState.Alive ? rest : TimeSpan.Zero;
+        var interval = Watch.Status.State == PeerState.Doubted ? s_intervalInDoubt : Watch.IdleTimeout / PollsPerIdleTimeout;
         _timer.Set(wait < interval ? wait : interval);
-        if (Watch.Rest != rest)
-        {
-            // The poll that this change has asked for was just replaced.
-            _timer.Set(TimeSpan.Zero);
-        }
     }
 
     private void FollowRoute()
@@ -147,10 +138,10 @@ internal sealed class SilenceMonitor : IDisposable
         }
     }
 
-    /// <summary>Without a tether, only ICMP tells a crash from silence.</summary>
+    /// <summary>Without a working tether, only ICMP tells a crash from silence.</summary>
     private void ProbePort()
     {
-        if (Watch.Status.State == PeerState.Alive || Watch.Tether!.IsAttached)
+        if (Watch.Status.State == PeerState.Alive)
         {
             _portProbe?.Dispose();
             return;

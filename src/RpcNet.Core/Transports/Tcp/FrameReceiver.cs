@@ -155,7 +155,6 @@ internal sealed class FrameReceiver(
                 sender.SendPong();
                 break;
             case FrameKind.Pong:
-                liveness.OnPong();
                 break;
             case FrameKind.Close:
                 var message = $"The peer closed the connection with code {frame.First}.";

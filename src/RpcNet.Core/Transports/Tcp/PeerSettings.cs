@@ -20,14 +20,10 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         BidirectionalStreams = 3,
         UnidirectionalStreams = 4,
         Route = 5,
-        SendsPings = 6,
     }
 
     /// <summary>The connection's ends as it sees them; null if it doesn't say.</summary>
     public TcpRoute? Route { get; private init; }
-
-    /// <summary>Whether it asks for the signs of life that it needs, so that this side may rest.</summary>
-    public bool SendsPings { get; private init; }
 
     public static async Task SendAsync(Stream stream, TransportConnectionOptions options, TcpRoute route, CancellationToken cancellationToken)
     {
@@ -39,7 +35,6 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
             (Id.BidirectionalStreams, options.MaxInboundBidirectionalStreams),
             (Id.UnidirectionalStreams, options.MaxInboundUnidirectionalStreams),
             (Id.Route, route.Value),
-            (Id.SendsPings, options.KeepAliveInterval == Timeout.InfiniteTimeSpan ? 0 : 1),
         ];
         var body = new byte[MaxBytes];
         var length = 0;
@@ -101,7 +96,6 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
                 Id.BidirectionalStreams => settings with { BidirectionalStreams = value },
                 Id.UnidirectionalStreams => settings with { UnidirectionalStreams = value },
                 Id.Route => settings with { Route = new TcpRoute(value) },
-                Id.SendsPings => settings with { SendsPings = value != 0 },
                 _ => settings,
             };
         }

@@ -22,9 +22,6 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
-    private TimeSpan _roundTrip;
-    private TimeSpan? _lastMeasured;
-    private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
     private bool _isHurried;
@@ -39,13 +36,7 @@ internal sealed class TcpLiveness : IDisposable
         if (_idleTimeout != Timeout.InfiniteTimeSpan)
         {
             _stall = new TcpStall(_idleTimeout);
-            var canRest = peer.SendsPings && options.KeepAliveInterval != Timeout.InfiniteTimeSpan;
-            Watch = new PeerWatch(_idleTimeout, time)
-            {
-                CanWait = true,
-                Ping = canRest ? sender.SendPing : null,
-                RestChanged = canRest ? () => _timer?.Set(TimeSpan.Zero) : null,
-            };
+            Watch = new PeerWatch(_idleTimeout, time) { CanWait = true };
         }
 
         if (options is TransportConnectOptions)
@@ -56,8 +47,6 @@ internal sealed class TcpLiveness : IDisposable
 
     /// <summary>Null without an idle timeout. It needs no lock.</summary>
     public PeerWatch? Watch { get; }
-
-    private TimeSpan Rest => Watch?.Rest ?? TimeSpan.Zero;
 
     /// <summary>At a client, says where to note that the path may drop large packets. It needs no lock.</summary>
     public void ReportStallsTo(RecentFailures stalls) => _stalls = stalls;
@@ -73,17 +62,6 @@ internal sealed class TcpLiveness : IDisposable
 
         Volatile.Write(ref _lastHeard, _time.GetTimestamp());
         Watch?.OnHeard();
-    }
-
-    public void OnPong()
-    {
-        if (_awaitsPong)
-        {
-            // One slow answer may be due to a pause.
-            var measured = _time.GetElapsedTime(_lastPing);
-            _roundTrip = Min(measured, _lastMeasured ?? measured);
-            (_lastMeasured, _awaitsPong) = (measured, false);
-        }
     }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
@@ -132,12 +110,11 @@ internal sealed class TcpLiveness : IDisposable
     /// <returns>Why the connection must end, or null.</returns>
     public TransportException? CheckSilence()
     {
-        var rest = Rest;
         NoticeUnreadData();
         ExcusePause();
         NoticeChangedRoute();
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _roundTrip)) is not { } nextCheck)
+        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
         {
             return Watch!.DescribeLoss(_carrier.RemoteEndPoint);
         }
@@ -145,7 +122,7 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(Watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            (_lastPing, _awaitsPong) = (_time.GetTimestamp(), true);
+            _lastPing = _time.GetTimestamp();
             _sender.SendPing();
         }
         else
@@ -154,12 +131,6 @@ internal sealed class TcpLiveness : IDisposable
         }
 
         Arm(_stall?.IsWaiting == true ? Min(nextCheck, TcpStall.CheckInterval) : nextCheck);
-        if (Rest != rest)
-        {
-            // The check that this change has asked for was just replaced.
-            _timer!.Set(TimeSpan.Zero);
-        }
-
         return null;
     }
 
@@ -167,7 +138,7 @@ internal sealed class TcpLiveness : IDisposable
     {
         // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if (why.Error != TransportError.Disposed && silence >= Watch?.FirstCheck)
+        if (why.Error != TransportError.Disposed && silence >= Watch?.OverdueAfter)
         {
             _stalls?.Add(_carrier.RemoteEndPoint, why.Error);
         }
@@ -242,13 +213,7 @@ internal sealed class TcpLiveness : IDisposable
     private void Arm(TimeSpan nextCheck)
     {
         var wait = Min(nextCheck, PingDueIn());
-        if (Rest > TimeSpan.Zero)
-        {
-            // All resting connections of a process ping at the same moments, so that both processes wake up once for many.
-            var step = (_idleTimeout / 10).Ticks;
-            wait += TimeSpan.FromTicks(step - ((_time.GetElapsedTime(0) + wait).Ticks % step));
-        }
-        else if (_idleTimeout != Timeout.InfiniteTimeSpan)
+        if (_idleTimeout != Timeout.InfiniteTimeSpan)
         {
             // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
             wait = Min(wait, _idleTimeout / 4);
@@ -260,7 +225,7 @@ internal sealed class TcpLiveness : IDisposable
     private TimeSpan PingDueIn() => Left(_options.GetKeepAliveInterval(_idleTimeout), Math.Max(Volatile.Read(ref _lastHeard), _lastPing));
 
     private TimeSpan Left(TimeSpan interval, long since) =>
-        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : Rest + interval - _time.GetElapsedTime(since);
+        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : interval - _time.GetElapsedTime(since);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

@@ -53,7 +53,6 @@ internal sealed class KeepAlive(Connection connection)
                 Ping = connection.Prober.RequestPing,
                 RequestCheck = () => connection.Shard.Post(CheckSoon),
                 TimeoutsChanged = () => connection.Shard.Post(ApplyIdleTimeout),
-                RestChanged = () => connection.Shard.Post(ApplyRest),
             };
         }
 
@@ -117,14 +116,8 @@ internal sealed class KeepAlive(Connection connection)
     public void ApplyInterval()
     {
         var idleTimeout = Watch?.IdleTimeout ?? Timeout.InfiniteTimeSpan;
-        var interval = connection.Options.GetKeepAliveInterval(idleTimeout) + (Watch?.Rest ?? TimeSpan.Zero);
+        var interval = connection.Options.GetKeepAliveInterval(idleTimeout);
         NgApi.SetKeepAlive(connection.Native.Handle, interval.ToNanoseconds());
-    }
-
-    private void ApplyRest()
-    {
-        ApplyIdleTimeout();
-        CheckSoon();
     }
 
     private void CheckSoon()
@@ -147,7 +140,7 @@ internal sealed class KeepAlive(Connection connection)
         if (Watch is not null)
         {
             IdleTimeout = Watch.IdleTimeout.ToNanoseconds();
-            _firstCheck = Watch.FirstCheck.ToNanoseconds();
+            _firstCheck = Watch.OverdueAfter.ToNanoseconds();
             _checkAt = _heardAt + _firstCheck;
             connection.Native.Clock.LongestStep = _firstCheck;
             connection.Loop.ScheduleWrite(connection);

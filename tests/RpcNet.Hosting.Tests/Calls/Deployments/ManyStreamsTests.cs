@@ -35,7 +35,6 @@ public sealed class ManyStreamsTests : TargetTests
 
         var count = (workers * connections * DefaultLimit) + 100;
         var subscriptions = await d.BeginAsync(client, Subscription with { Milliseconds = 15_000 }, count);
-        await d.AdvanceAsync(2);
         Assert.Equal(count, d.Workers.Sum(static w => w.Running));
         foreach (var kind in JobKinds)
         {
@@ -43,139 +42,57 @@ public sealed class ManyStreamsTests : TargetTests
         }
 
         await d.FinishAsync(subscriptions);
-        await d.AdvanceAsync(11);
+        await d.AdvanceAsync(36);
 
-        // A member's load reports have given way, and keep their new connection.
-        Assert.InRange(CountConnections(d) - before, 0, target == TargetKind.Cluster ? workers : 0);
+        // A member's load reports may have taken a new connection.
+        Assert.InRange(CountConnections(d), 1, before + (target == TargetKind.Cluster ? workers : 0));
         Assert.Empty(Warnings);
     }
 
-    [Theory]
-    [InlineData(JobKind.Write)]
-    [TierData(Tier.CI, JobKind.LargeWrite)]
-    public async Task UnaryCalls_InABurst_QueueOnTheirConnection(JobKind kind)
+    [Fact]
+    public async Task SmallCalls_InABurst_QueueOnTheirConnection()
     {
         await using var d = await StartAsync(1);
         var channel = await ConnectAsync(d);
         var before = CountConnections(d);
 
-        var calls = await d.BeginAsync(channel.CreateClient<IJobs>(), new Job(kind, 2000), DefaultLimit + 50);
+        var calls = await d.BeginAsync(channel.CreateClient<IJobs>(), new Job(JobKind.Write, 2000), DefaultLimit + 50);
 
         Assert.Equal((DefaultLimit, before), (d.Workers[0].Running, CountConnections(d)));
         await d.FinishAsync(calls);
         Assert.Empty(Warnings);
     }
 
-    [Fact]
-    [Tier(Tier.CI)]
-    public async Task ShortStreams_InALongBurst_QueueOnTheirConnection()
-    {
-        await using var d = await StartAsync(1);
-        var client = (await ConnectAsync(d)).CreateClient<IJobs>();
-        var most = 0;
-        d.OnJob = async (worker, _, _) => most = Math.Max(most, worker.Running);
-
-        await d.FinishAsync(await d.BeginAsync(client, Subscription with { Milliseconds = 1500 }, (2 * DefaultLimit) + 50));
-
-        Assert.InRange(most, 1, DefaultLimit);
-        Assert.Empty(Warnings);
-    }
-
-    [Fact]
-    [Tier(Tier.CI)]
-    public async Task Calls_ThatCouldExceedMaxConcurrentCalls_WaitWithOneWarning()
-    {
-        await using var d = await StartAsync(1, "MaxConcurrentCalls=1500");
-        var client = d.Client(TargetKind.Address);
-        await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, DefaultLimit);
-
-        await AssertCallsWaitAsync(d, client, "MaxConcurrentCalls");
-    }
-
     [Theory]
-    [Tier(Tier.CI)]
-    [InlineData(2, 4500)]
-    [InlineData(2, 5400)]
-    [TierData(Tier.Nightly, 1, 3000)]
-    [TierData(Tier.Nightly, 3, 8200)]
-    public async Task LongStreams_InBurstsOfSeveralClients_StayWithinMaxConcurrentCalls(int clients, int limit)
+    [MemberData(nameof(All))]
+    public async Task Calls_OfEachKindOnStreams_GetAsManyConnectionsAsTheyNeedAtOnce(TargetKind target)
     {
-        await using var d = await StartAsync(1, $"MaxConcurrentCalls={limit}");
-        var most = 0;
-        d.OnJob = async (worker, _, _) => most = Math.Max(most, worker.Running);
-        List<Task<string[]>> bursts = [];
-        for (var i = 0; i < clients; i++)
+        const int PerConnection = 8;
+        await using var d = await StartAsync(1, callsPerConnection: PerConnection);
+        var client = d.Client(target);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+        var before = CountConnections(d);
+
+        foreach (var kind in OnStreams)
         {
-            bursts.Add(await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 5000 }, 2 * DefaultLimit));
+            var calls = await d.BeginAsync(client, new Job(kind, Milliseconds: 2000), (5 * PerConnection) - 1);
+            Assert.Equal(((5 * PerConnection) - 1, before + 4), (d.Workers[0].Running, CountConnections(d)));
+            await d.FinishAsync(calls);
         }
 
-        await d.FinishAsync(Task.WhenAll(bursts));
-
-        Assert.InRange(most, clients * DefaultLimit, 0.53 * limit);
-    }
-
-    [Fact]
-    [Tier(Tier.CI)]
-    public async Task Client_ThatComesAfterTheBurstOfAnother_CanFillItsConnection()
-    {
-        await using var d = await StartAsync(1, "MaxConcurrentCalls=2500");
-        var job = Subscription with { Milliseconds = 9000 };
-        var burst = await d.BeginAsync(d.Client(TargetKind.Address), job, 2 * DefaultLimit);
-        await d.AdvanceAsync(5);
-
-        var later = await d.BeginAsync(d.Client(TargetKind.Address), job, DefaultLimit);
-        await d.AdvanceAsync(10);
-
-        Assert.True(later.IsCompletedSuccessfully);
-        await d.FinishAsync(burst);
-    }
-
-    [Fact]
-    [Tier(Tier.CI)]
-    public async Task Call_AtAServerThatHasRoomAgain_GetsAConnection()
-    {
-        await using var d = await StartAsync(1, "MaxConcurrentCalls=3000");
-        await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 6000 }, count: 500);
-        var client = d.Client(TargetKind.Address);
-        await d.BeginAsync(client, Subscription, DefaultLimit);
-
-        var call = await d.BeginAsync(client, new Job(JobKind.LargeWrite));
-        await d.AdvanceAsync(5);
-        Assert.False(call.IsCompleted);
-
-        await d.AdvanceAsync(10);
-        Assert.True(call.IsCompletedSuccessfully);
-    }
-
-    [Theory]
-    [InlineData(TargetKind.Address, 1)]
-    [InlineData(TargetKind.Address, 2)]
-    [InlineData(TargetKind.Cluster, 1)]
-    [InlineData(TargetKind.Agents, 1)]
-    public async Task Calls_AtTheServersStatedLimit_WaitWithOneWarning(TargetKind target, int connections)
-    {
-        await using var d = await StartAsync(1, callsPerConnection: 8);
-        var client = d.Client(target, o => o.Connections = connections);
-        await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, 8 * connections);
-        await d.AdvanceAsync(2);
         Assert.Empty(Warnings);
-
-        await AssertCallsWaitAsync(d, client, "the server has set RpcLimits.CallsPerConnection to 8");
     }
 
     [Fact]
-    [Tier(Tier.CI)]
-    public async Task Calls_AtTheClientsStatedLimit_WaitWithOneWarning()
+    public async Task Streams_BeyondMaxConcurrentCalls_AreRefusedWithoutHavingRun()
     {
-        await using var d = new Deployment();
-        d.Front.After = static builder => builder.Services.Configure<RpcNetOptions>(static o => o.Server.MaxCallsPerConnection = 100);
-        await d.StartAsync(d.Front);
-        await d.StartAsync(d.Add(Deployment.Role));
-        d.Front.Get<ILoggerFactory>().AddProvider(_log);
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=20", callsPerConnection: 8);
         var client = d.Client(TargetKind.Address);
-        await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, DefaultLimit);
+        await d.BeginAsync(client, Subscription, count: 20);
 
-        await AssertCallsWaitAsync(d, client, "the client has set RpcLimits.CallsPerConnection to 100");
+        var fault = await d.FaultAsync(() => client.RunAsync(new Job(JobKind.LargeWrite)));
+
+        Assert.Equal((RpcStatusCode.ResourceExhausted, false, 20), (fault.Status, fault.MayHaveExecuted, d.Runs.Count));
     }
 
     [Fact]

@@ -21,7 +21,6 @@ public sealed class NestedCallTests
     [InlineData(TargetKind.Agents, SlotsOfAll, "tests.calls.Jobs/*", JobKind.Converse, JobKind.Upload)]
     [InlineData(TargetKind.Address, "MaxConcurrentCalls", "MaxConcurrentCalls", JobKind.Write, JobKind.Write)]
     [InlineData(TargetKind.Address, "MaxCallsPerConnection", "CallsPerConnection", JobKind.Write, JobKind.Write)]
-    [InlineData(TargetKind.Address, "MaxCallsPerConnection", "CallsPerConnection", JobKind.Upload, JobKind.Download)]
     [InlineData(TargetKind.Cluster, null, "MaxCallsPerServer", JobKind.Write, JobKind.Write)]
     public async Task Call_ThatWaitsForItsOwnCaller_NamesTheLimit(TargetKind target, string? setting, string named, params JobKind[] chain)
     {

@@ -76,7 +76,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 {
                     var awaited = FindAwaited(step, attempt) ?? Task.CompletedTask;
                     await call.WaitAsync(awaited, step.Duration).ConfigureAwait(false);
-                    if (step.Kind is not (StepKind.WaitForCandidate or StepKind.WaitForAnswer))
+                    if (step.Kind != StepKind.WaitForCandidate)
                     {
                         // Cleared first, because picking can throw.
                         attempt.Dispose();
@@ -212,7 +212,6 @@ internal sealed class AttemptLoop(ClientCall call)
             CheckChannel();
             var hasJustEnded = hasWaitedForIt && !_connecting.ContainsKey(attempt.Endpoint);
             var pending = hasJustEnded ? null : attempt.Lease?.Subchannel.StartConnecting(Failover.IsUrgent);
-            pending ??= attempt.Lease?.Subchannel.StartWaking(call.Timeout);
             if (pending is { Ended: var ended })
             {
                 _connecting[attempt.Endpoint] = ended;
@@ -295,7 +294,7 @@ internal sealed class AttemptLoop(ClientCall call)
         {
             return step.Kind switch
             {
-                StepKind.WaitForCandidate or StepKind.WaitForAnswer => _connecting.GetValueOrDefault(attempt.Endpoint),
+                StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
                 StepKind.WaitForResolver => Pool.Start(),
                 StepKind.WaitForRestart => _channel.ConnectionsChanged.Next,
@@ -326,7 +325,6 @@ internal sealed class AttemptLoop(ClientCall call)
 
     private Candidate ToCandidate(in Attempt attempt, PendingConnection? pending) => pending switch
     {
-        { IsWaking: true, StartedAt: { } due } => new(attempt.Endpoint, Link.Waking, Pool.Time.GetElapsedTime(0, due)),
         { StartedAt: { } started, LastFailure: var failure } =>
             new(attempt.Endpoint, Link.Connecting, Pool.Time.GetElapsedTime(0, started), failure),
         not null => new(attempt.Endpoint, Link.Silent),

@@ -8,15 +8,15 @@ namespace RpcNet.Client.Internal;
 /// Clients, invokers and calls keep this object alive through their <see cref="ChannelContext"/>. Sockets and timers keep
 /// connections and resolvers alive, so an idle connection or a resolver must not refer to the context or the channel.
 /// </remarks>
-internal sealed class ChannelLifetime
+internal sealed partial class ChannelLifetime
 {
+    private static bool s_hasWarned;
+
     private readonly ChannelContext _context;
     private readonly SubchannelPool _subchannels;
     private readonly RpcTarget _target;
     private readonly ILogger _logger;
     private readonly Action<RpcEndpoint, RpcChannelStateChange> _wakeCalls;
-    private readonly OpenChannels? _openChannels;
-    private readonly OpenChannels.Entry? _entry;
 
     public ChannelLifetime(ChannelContext context, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
     {
@@ -27,11 +27,6 @@ internal sealed class ChannelLifetime
         var connectionsChanged = context.ConnectionsChanged;
         _wakeCalls = (_, _) => connectionsChanged.Raise();
         subchannels.StateChanged += _wakeCalls;
-        if (OwnsConnections)
-        {
-            _openChannels = options.OpenChannels;
-            _entry = _openChannels.Add(_target.Name, logger);
-        }
     }
 
     // Closing takes locks and runs loggers, which must not hold up the finalizer thread.
@@ -43,7 +38,7 @@ internal sealed class ChannelLifetime
     public ValueTask CloseAsync(string? reason)
     {
         GC.SuppressFinalize(this);
-        return CloseAsync(reason, isForgotten: false);
+        return CloseCoreAsync(reason);
     }
 
     private async Task CloseForgottenAsync()
@@ -57,7 +52,13 @@ internal sealed class ChannelLifetime
                 return;
             }
 
-            await CloseAsync("its channel was garbage collected", isForgotten: true).ConfigureAwait(false);
+            // A channel without a logger must not use up the only warning.
+            if (OwnsConnections && _logger.IsEnabled(LogLevel.Warning) && !Interlocked.Exchange(ref s_hasWarned, true))
+            {
+                LogForgotten(_logger, _target.Name);
+            }
+
+            await CloseCoreAsync("its channel was garbage collected").ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -65,7 +66,7 @@ internal sealed class ChannelLifetime
         }
     }
 
-    private async ValueTask CloseAsync(string? reason, bool isForgotten)
+    private async ValueTask CloseCoreAsync(string? reason)
     {
         var endpoints = _context.Selector.Pool;
         if (_context.TryClose(reason))
@@ -73,7 +74,6 @@ internal sealed class ChannelLifetime
             _context.ConnectionsChanged.Raise();
             _subchannels.StateChanged -= _wakeCalls;
             endpoints.Release(_context.Selector);
-            _openChannels?.Remove(_entry!, isForgotten);
         }
 
         if (OwnsConnections)
@@ -90,4 +90,9 @@ internal sealed class ChannelLifetime
             await endpoints.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    [LoggerMessage(1020, LogLevel.Warning,
+        "A channel to {Target} was never disposed, so it stayed open until a garbage collection. "
+        + "Reuse one channel for each target, or dispose each channel. This warning appears only once")]
+    private static partial void LogForgotten(ILogger logger, string target);
 }

@@ -261,7 +261,7 @@ internal class ClientCall : ICallOwner
     /// <summary>Whether a first attempt leaves nothing to decide. With nowhere else to go, the attempt itself waits for the connection.</summary>
     protected bool IsReady(in Attempt first) =>
         first.Lease is { } lease
-        && (HasOneServer || lease.Subchannel.TryWake(Timeout))
+        && (HasOneServer || lease.Subchannel.IsConnected)
         && !Channel.Picker.HasLine(first.Endpoint, Method);
 
     /// <summary>Drops what belongs to the caller, before the object is used for another call.</summary>

@@ -173,11 +173,13 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // Nothing has failed, so the call waits for the next connection as a new call does, however often that happens.
         var isFreeReconnect = decision is { Action: RetryAction.Reconnect, Cost: RetryCost.None };
-        if (isFreeReconnect && fault.Message.EndsWith(Faults.MaxAge, StringComparison.Ordinal))
+        var isPlanned = fault.Message.EndsWith(Faults.MaxAge, StringComparison.Ordinal)
+            || fault.Message.EndsWith(Faults.Idle, StringComparison.Ordinal);
+        if (isFreeReconnect && isPlanned)
         {
             _visits.Remove(attempt.Server);
             _unfit.Remove(attempt.Server);
-            return new Step(StepKind.Pick, Faults.MaxAge);
+            return new Step(StepKind.Pick, "its connection has ended as planned");
         }
 
         var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
@@ -302,10 +304,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 return wait > TimeSpan.Zero && !HasMetNamesake(candidate.Server)
                     ? new Step(StepKind.WaitForCandidate, "connecting has only just started", wait)
                     : new Step(StepKind.PassOver, "connecting is slow");
-            case Link.Waking when FindWait(candidate, now) is { Ticks: > 0 } rest:
-                _visits[candidate.Server] = new Visit(Standing.Connecting);
-                return new Step(StepKind.WaitForAnswer, "its connection has rested", rest);
-            case Link.Waking or Link.Silent:
+            case Link.Silent:
                 _visits[candidate.Server] = new Visit(Standing.Connecting);
                 return new Step(StepKind.PassOver, "it doesn't answer");
             case Link.Removed:

@@ -33,9 +33,6 @@ internal enum Link
     Connected,
     Connecting,
 
-    /// <summary>The connection has rested, and the server hasn't answered since.</summary>
-    Waking,
-
     /// <summary>There's a connection, but the server has stopped answering.</summary>
     Silent,
 
@@ -47,7 +44,7 @@ internal enum Link
 }
 
 /// <summary>The server that the picker offers for the next attempt.</summary>
-/// <param name="Since">When connecting started, or when the answer of a waking server is due.</param>
+/// <param name="Since">When connecting started.</param>
 /// <param name="LastFailure">Why the try before this one couldn't connect, if it couldn't.</param>
 internal readonly record struct Candidate(
     RpcEndpoint Server, Link Link, TimeSpan Since = default, RpcFaultException? LastFailure = null);

@@ -103,14 +103,14 @@ internal sealed class ServerPicker(
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) => selector.CreateFault(excluded);
 
     /// <summary>
-    /// Only a cluster knows that its servers exist. If the target has never worked, and the cluster sees nothing wrong, the
-    /// caller needs the error: it probably can't reach the server's address at all.
+    /// A server is known to exist if it's in a cluster, or if its connection was only idle. If the target has never worked, and
+    /// the cluster sees nothing wrong, the caller needs the error: it probably can't reach the server's address at all.
     /// </summary>
     private bool IsUnanswered(RpcEndpoint server)
     {
         var isInCluster = server.Resolved is { Expected: not null } or { Route: not null };
         var looksLikeOutage = outage.HasWorked || server.State == RpcEndpointState.Suspect;
-        return isInCluster && looksLikeOutage && subchannels.Find(server) is { IsUnanswered: true };
+        return subchannels.Find(server) is { IsUnanswered: true } subchannel && (subchannel.WasIdle || (isInCluster && looksLikeOutage));
     }
 
     private SubchannelLease? NoLease(RpcEndpoint? countedAt)

@@ -19,9 +19,6 @@ internal enum StepKind
     /// <summary>Keep the candidate, and wait until connecting to it has ended.</summary>
     WaitForCandidate,
 
-    /// <summary>Keep the candidate, and wait until it has answered the ping that ends a rest, or is found silent.</summary>
-    WaitForAnswer,
-
     /// <summary>Wait until connecting has ended at any server that the call has passed over.</summary>
     WaitForConnection,
 

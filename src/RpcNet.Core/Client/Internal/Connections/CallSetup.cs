@@ -28,9 +28,6 @@ internal readonly record struct CallSetup(ICallOwner Owner, CallDeadline Deadlin
     /// <summary>Null for an attempt that says nothing about its caller's earlier attempts.</summary>
     public CallerTerms? Caller { get; init; }
 
-    /// <summary>Whether a forwarded or built-in call has been counted against the connection that it uses.</summary>
-    public bool HasPlace { get; init; }
-
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)

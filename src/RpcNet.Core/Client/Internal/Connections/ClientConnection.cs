@@ -27,12 +27,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly DrainWatch _drain;
     private readonly LateFrameCounter _lateFrames;
     private readonly CallTable _table = new();
-    private readonly YieldingCalls _yielding;
     private readonly ClientLanes _lanes;
     private readonly LaneRoom _room;
     private readonly LargeResponses _largeResponses;
     private readonly LaneCalls _laneCalls;
-    private readonly ConnectionRest _rest;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
@@ -62,12 +60,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _status = new ConnectionStatus(options.EndPoint, Silence, _ended.Token);
         _drain = new DrainWatch(IsDrained);
         _lateFrames = new LateFrameCounter(logger);
-        _yielding = new YieldingCalls(_table, Recall);
         _lanes = new ClientLanes(transport, time);
         _room = new LaneRoom(_table, _status, _drain);
         _largeResponses = new LargeResponses(_table, _memory, _drain, _lateFrames, time);
-        _laneCalls = new LaneCalls(_table, _room, _largeResponses, _yielding, _status, _drain, _lateFrames, _stalls);
-        _rest = new ConnectionRest(transport, startsCalls: true, MustStayAwake, time);
+        _laneCalls = new LaneCalls(_table, _room, _largeResponses, _status, _drain, _lateFrames, _stalls);
     }
 
     public ITransportConnection Transport => _transport;
@@ -75,9 +71,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public PauseTolerance Pauses { get; }
 
     public Silence Silence { get; }
-
-    /// <inheritdoc cref="ConnectionRest.AnswerDueAt"/>
-    public long AnswerDueAt => _rest.AnswerDueAt;
 
     public PeerSettings Peer => _settings.Peer;
 
@@ -99,13 +92,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <inheritdoc cref="LaneRoom.CallsInFlight"/>
     public int CallsInFlight => _room.CallsInFlight;
 
-    /// <summary>Calls in flight, including those on their own streams.</summary>
-    public int AllCallsInFlight => CallsInFlight + _streamCalls.Count;
-
-    /// <inheritdoc cref="NegotiatedSettings.CallCapacity"/>
-    public int CallCapacity => _settings.CallCapacity;
-
-    int IMeasuredConnection.Calls => AllCallsInFlight;
+    int IMeasuredConnection.Calls => CallsInFlight + _streamCalls.Count;
 
     TransportPath IMeasuredConnection.Path => _transport.Path;
 
@@ -156,29 +143,18 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
     }
 
-    /// <inheritdoc cref="ConnectionRest.TryWake"/>
-    public bool TryWake(TimeSpan? timeout) => _rest.TryWake(timeout);
-
-    /// <summary>Ends a rest, and waits for the server's answer. Returns false if the connection stops being ready first.</summary>
-    public async Task<bool> WakeAsync()
+    /// <summary>Returns whether a call is in flight, or has ended since this was last asked.</summary>
+    public bool TakeActivity()
     {
-        var interrupted = _streamCalls.Interrupted;
-        if (IsReady)
-        {
-            await _rest.Wake().WaitAsync(interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        return IsReady && TryWake(timeout: null);
+        var isBusy = !IsDrained();
+        return _drain.TakeEndedCall() || isBusy;
     }
-
-    /// <inheritdoc cref="ConnectionRest.AnswerLateIn"/>
-    public TimeSpan AnswerLateIn(TimeSpan? timeout) => _rest.AnswerLateIn(timeout);
 
     /// <inheritdoc cref="UnarySender.TryStart"/>
     public bool TryStart<TRequest, TResponse>(
-        RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, IStreamOverflow overflow, TimeSpan? timeout,
+        RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, IStreamPool pool, TimeSpan? timeout,
         CancellationToken cancellationToken, out ValueTask<AttemptResult<TResponse>> response, out bool tookSlot) =>
-        _unarySender.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
+        _unarySender.TryStart(method, request, setup, pool, timeout, cancellationToken, out response, out tookSlot);
 
     /// <inheritdoc cref="UnarySender.WaitForCapacityAsync"/>
     public ValueTask WaitForCapacityAsync(CancellationToken cancellationToken) => _unarySender.WaitForCapacityAsync(cancellationToken);
@@ -218,10 +194,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         await _transport.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Stops accepting calls because there's a better connection, as if the server had sent GOAWAY.</summary>
-    public void StandDown()
+    /// <summary>Stops accepting calls, as if the server had sent GOAWAY.</summary>
+    public void StandDown(string reason = "another connection has replaced this one")
     {
-        _status.GoAway("another connection has replaced this one");
+        _status.GoAway(reason);
         Retire();
     }
 
@@ -233,8 +209,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     // No more terminal frames arrive on a lost connection, so its slots never become free.
     private bool IsDrained() => _status.Failure is not null || (_table.Used == 0 && _streamCalls.Count == 0 && _largeResponses.IsEmpty);
-
-    private bool MustStayAwake() => _options.StatedKeepAliveInterval is not null || _unarySender is null || !IsDrained();
 
     private void FailTransport(Exception error) => Fail(Faults.Unavailable(_status.DescribeLoss(error), mayHaveExecuted: true, error));
 
@@ -249,7 +223,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         // First stop sending, so that requests that are unsent now are certain not to run.
         _lanes.Abort(failure);
         Silence.Close();
-        _rest.Dispose();
         _memory.Dispose();
         _peerSettings.TrySetException(failure);
 
@@ -321,8 +294,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             .ConfigureAwait(false);
         var requests = new RequestWriter(_settings, _options, _stalls);
         var responses = new ResponseReader(_settings, _options, _memory);
-        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, _rest, requests, responses, _settings);
-        _unarySender = new UnarySender(_lanes, _room, _laneCalls, _streamCalls, _yielding, _settings, requests, responses);
+        _streamCalls = new StreamCalls(_transport, _status, _drain, requests, responses, _settings);
+        _unarySender = new UnarySender(_lanes, _room, _laneCalls, _streamCalls, _settings, requests, responses);
         _following = PeerStatus.FollowAsync(PeerStatus.HopsOf(_transport), OnPeerChanged, Ended);
         ConnectionMetrics.Client.Add(this);
         if (_status.Failure is { } failure)

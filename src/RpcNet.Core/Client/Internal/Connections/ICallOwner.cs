@@ -25,14 +25,8 @@ internal interface ICallOwner
     /// <summary>Whether the call's channel has been closed.</summary>
     bool IsOrphaned { get; }
 
-    /// <summary>Whether it's a long call of RpcNet that ends when the application needs its room. Its caller asks again.</summary>
-    bool Yields => false;
-
     /// <summary>The time since the call began.</summary>
     TimeSpan Age => TimeSpan.Zero;
-
-    /// <summary>The time that the call had at its start; null without a deadline.</summary>
-    TimeSpan? Timeout => null;
 
     /// <summary>See <see cref="RpcCallContext.HeldLimits"/>.</summary>
     long[]? HeldLimits => null;

@@ -13,7 +13,6 @@ internal sealed class LaneCalls : IDisposable
     private readonly CallTable _table;
     private readonly LaneRoom _room;
     private readonly LargeResponses _large;
-    private readonly YieldingCalls _yielding;
     private readonly ConnectionStatus _status;
     private readonly DrainWatch _drain;
     private readonly LateFrameCounter _lateFrames;
@@ -21,13 +20,12 @@ internal sealed class LaneCalls : IDisposable
     private readonly DeadlineMonitor _deadlines;
 
     public LaneCalls(
-        CallTable table, LaneRoom room, LargeResponses large, YieldingCalls yielding,
+        CallTable table, LaneRoom room, LargeResponses large,
         ConnectionStatus status, DrainWatch drain, LateFrameCounter lateFrames, StallMonitor stalls)
     {
         _table = table;
         _room = room;
         _large = large;
-        _yielding = yielding;
         _status = status;
         _drain = drain;
         _lateFrames = lateFrames;
@@ -57,7 +55,6 @@ internal sealed class LaneCalls : IDisposable
                 FailStarted(call);
             }
 
-            _yielding.OnStarted(setup);
             _deadlines.Arm(call.Deadline);
             call.RegisterCancellation();
         }

@@ -12,6 +12,8 @@ internal sealed class LaneRoom(CallTable table, ConnectionStatus status, DrainWa
     /// <summary>Calls on lanes whose terminal frame hasn't arrived yet.</summary>
     public int CallsInFlight => Math.Max(0, table.Used - Volatile.Read(ref _slotsOnStreams));
 
+    public bool IsHalfFull => 2 * table.Used >= table.Capacity;
+
     /// <summary>Rents a slot. Returns false when all are in use, or no new calls may start.</summary>
     public bool TryRent(out int slot)
     {

@@ -58,16 +58,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     public ICallOwner Owner => _setup.Owner;
 
-    /// <summary>The room that a forwarded or built-in call takes until it ends.</summary>
-    public IDisposable? Place { get; set; }
-
-    /// <summary>Keeps an additional connection open until the call ends.</summary>
-    public IDisposable? ConnectionLease { get; set; }
-
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static async ValueTask<AttemptResult<TResponse>> UnaryAsync<TRequest, TResponse>(
         StreamCalls calls,
-        IStreamOverflow overflow,
+        IStreamPool pool,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         SerializedMessage? serialized,
@@ -75,7 +69,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         CancellationToken cancellationToken)
     {
         using var buffer = serialized?.Buffer;
-        var opening = calls.OpenAsync(method, setup, overflow, cancellationToken);
+        var opening = pool.OpenAsync(calls, method, setup, cancellationToken);
         if (!opening.IsCompleted)
         {
             // Any number of calls may wait for a stream, so they mustn't hold a second copy of their request.
@@ -167,8 +161,6 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _disposed = true;
             await _lifetime.Limit(CloseAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _lifetime.Dispose();
-            Place?.Dispose();
-            ConnectionLease?.Dispose();
         }
     }
 

@@ -7,7 +7,7 @@ namespace RpcNet.Client.Internal;
 /// call, so any thread may use it.
 /// </summary>
 internal sealed class UnarySender(
-    ClientLanes lanes, LaneRoom room, LaneCalls laneCalls, StreamCalls streamCalls, YieldingCalls yielding,
+    ClientLanes lanes, LaneRoom room, LaneCalls laneCalls, StreamCalls streamCalls,
     NegotiatedSettings settings, RequestWriter requests, ResponseReader responses)
 {
     // A small call must never wait for a stream, nor take the last ones from streaming calls. The server allows a new stream
@@ -23,7 +23,7 @@ internal sealed class UnarySender(
         RpcUnaryMethod<TRequest, TResponse> method,
         in TRequest request,
         in CallSetup setup,
-        IStreamOverflow overflow,
+        IStreamPool pool,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
         out ValueTask<AttemptResult<TResponse>> response,
@@ -31,9 +31,9 @@ internal sealed class UnarySender(
     {
         response = default;
         tookSlot = false;
-        if (requests.IsLarge(setup))
+        if (requests.IsLarge(setup) || (room.IsHalfFull && IsGuest(method, setup)))
         {
-            response = StreamAttempt.UnaryAsync(streamCalls, overflow, method, request, serialized: null, setup, cancellationToken);
+            response = StreamAttempt.UnaryAsync(streamCalls, pool, method, request, serialized: null, setup, cancellationToken);
             return true;
         }
 
@@ -60,7 +60,7 @@ internal sealed class UnarySender(
                 SerializedMessage? message = payloadLength > settings.MessageLimit.Bytes
                     ? null
                     : new SerializedMessage(buffer, extensionLength, flags).Detach();
-                response = StreamAttempt.UnaryAsync(streamCalls, overflow, method, request, message, setup, cancellationToken);
+                response = StreamAttempt.UnaryAsync(streamCalls, pool, method, request, message, setup, cancellationToken);
                 if (tookSlot)
                 {
                     response = room.KeepAsync(slot, response);
@@ -105,14 +105,18 @@ internal sealed class UnarySender(
             return WaitForLaneAsync(lane, cancellationToken);
         }
 
-        yielding.MakeRoom(streamCalls.Count);
         return room.WaitAsync(cancellationToken);
     }
 
+    /// <summary>
+    /// Small calls wait when the lanes are full, but streams never run out. So calls that aren't the application's leave half of
+    /// the lanes to it, and then take streams. Neither kind waits for the other.
+    /// </summary>
+    private static bool IsGuest(RpcMethod method, in CallSetup setup) => setup.IsForwarded || BuiltInServices.Contains(method);
+
     private async ValueTask WaitForLaneAsync(ClientLane lane, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, streamCalls.Interrupted);
-        await lane.Writer.WaitForRoomAsync().WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await streamCalls.WaitWhileReadyAsync(lane.Writer.WaitForRoomAsync(), cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

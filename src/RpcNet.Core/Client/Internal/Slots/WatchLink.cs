@@ -28,7 +28,7 @@ internal sealed class WatchLink(RpcEndpoint server, SlotTicket ticket) : SlotLin
         try
         {
             using var lease = subchannels.Use(Server);
-            var owner = new SubchannelInvoker(lease.Subchannel) { Yields = true };
+            var owner = new SubchannelInvoker(lease.Subchannel);
             var setup = new CallSetup(owner, Deadline: default, Metadata: null, Received: null)
             {
                 Slot = new SlotRequest(SlotMode.Run, SlotTickets.None) { ServerId = Ticket.ServerId },

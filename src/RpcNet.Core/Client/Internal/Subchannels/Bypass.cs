@@ -25,12 +25,11 @@ internal sealed class Bypass(
     public Task? StartOrJoin(ClientConnection current)
     {
         var changed = current.Silence.Changed;
-        return changed is not null && current.Silence.IsSilent ? StartOrJoin(current, changed) : changed;
-    }
+        if (changed is null || !current.Silence.IsSilent)
+        {
+            return changed;
+        }
 
-    /// <summary>Tries until <paramref name="changed"/> completes. One thread at a time.</summary>
-    public Task StartOrJoin(ClientConnection current, Task changed)
-    {
         if (_ended.IsCompleted)
         {
             var attempt = BackgroundTasks.RunDetached(() => TryAsync(current, changed));

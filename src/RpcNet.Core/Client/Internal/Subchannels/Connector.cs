@@ -22,7 +22,9 @@ internal sealed partial class Connector(
 
     private readonly Lock _gate = new();
     private readonly BackgroundTasks _background = new();
-    private readonly DrainingConnections _draining = new(options.Memory);
+
+    /// <summary>Replaced connections whose calls are still running.</summary>
+    private readonly List<ClientConnection> _draining = [];
     private readonly CancellationTokenSource _disposing = new();
     private volatile ClientConnection? _ready;
     private Task<ClientConnection>? _connecting;
@@ -34,7 +36,7 @@ internal sealed partial class Connector(
     private bool _disposed;
     private long _unansweredUntil;
 
-    /// <summary>Whether the last connection was lost or closed by the server. One whose route has changed doesn't count.</summary>
+    /// <summary>Whether the last connection was lost or closed by the server. One that was idle or outdated doesn't count.</summary>
     private bool _hasLostConnection;
     private Task? _disposal;
     private string? _closeReason;
@@ -64,6 +66,15 @@ internal sealed partial class Connector(
 
     /// <inheritdoc cref="ISubchannel.WatchHealth"/>
     public Action? HealthChanged { get; set; }
+
+    /// <summary>Called when a connection has become ready, and when one of its streams has ended.</summary>
+    public Action? StreamsFreed { get; set; }
+
+    /// <summary>Whether a connection stays open without calls.</summary>
+    public bool StaysOpen { get; init; }
+
+    /// <inheritdoc cref="ISubchannel.WasIdle"/>
+    public bool WasIdle { get; private set; }
 
     private PendingDials Dials => field ??= new PendingDials(
         () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure },
@@ -144,33 +155,13 @@ internal sealed partial class Connector(
         }
     }
 
-    /// <summary>
-    /// Ends a rest, and waits for the server's answer. Returns false if the caller should look for a connection again.
-    /// Unlike QUIC, TCP doesn't survive a firewall that forgets it, so a late answer also starts a new connection there.
-    /// </summary>
-    /// <param name="timeout">The timeout of the call that waits.</param>
-    public async Task<bool> WakeAsync(ClientConnection resting, TimeSpan? timeout)
-    {
-        var waking = resting.WakeAsync();
-        await ((Task)waking).WaitAsync(resting.AnswerLateIn(timeout), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate)
-        {
-            if (!waking.IsCompleted && !_disposed && resting.Transport.Path.Protocol != TransportPath.Quic.Protocol)
-            {
-                _ = Bypass.StartOrJoin(resting, waking);
-            }
-        }
-
-        return await waking.ConfigureAwait(false);
-    }
-
     /// <inheritdoc cref="ISubchannel.Recall"/>
     public void Recall(Func<ICallOwner, bool> filter, string? reason)
     {
         ClientConnection?[] connections;
         lock (_gate)
         {
-            connections = [_ready, .. _draining.All];
+            connections = [_ready, .. _draining];
         }
 
         foreach (var connection in connections)
@@ -216,7 +207,6 @@ internal sealed partial class Connector(
         lock (_gate)
         {
             connecting = _connecting;
-            _draining.StopAdmitting();
         }
 
         await _disposing.CancelAsync().ConfigureAwait(false);
@@ -319,11 +309,10 @@ internal sealed partial class Connector(
         {
             var connecting = overslept is null ? Dials.ConnectAsync(_disposing.Token) : RenewAsync(overslept);
             var connection = await connecting.ConfigureAwait(false);
-            connection.Retired = OnRetired;
+            Adopt(connection);
             lock (_gate)
             {
                 _draining.Remove(connection);
-                _draining.SetCurrent(connection);
                 _ready = connection;
                 _readySince = time.GetTimestamp();
                 _connecting = null;
@@ -386,10 +375,23 @@ internal sealed partial class Connector(
         }
     }
 
+    /// <summary>Precedes the first call on a connection.</summary>
+    private void Adopt(ClientConnection connection)
+    {
+        connection.Retired = OnRetired;
+        connection.Streams.Freed = StreamsFreed;
+    }
+
     private void Maintain(ClientConnection connection)
     {
         connection.HealthChanged = HealthChanged;
         HealthChanged?.Invoke();
+        StreamsFreed?.Invoke();
+        if (!StaysOpen)
+        {
+            _background.Add(IdleWatch.RunAsync(connection, time));
+        }
+
         if (!connection.IsUsable)
         {
             OnRetired(connection);
@@ -444,7 +446,7 @@ internal sealed partial class Connector(
 
     private async Task ReplaceAsync(ClientConnection current, ClientConnection better)
     {
-        better.Retired = OnRetired;
+        Adopt(better);
         bool isReplaced;
         lock (_gate)
         {
@@ -452,7 +454,6 @@ internal sealed partial class Connector(
             if (isReplaced)
             {
                 _draining.Add(current);
-                _draining.SetCurrent(better);
                 _ready = better;
                 _readySince = time.GetTimestamp();
             }
@@ -515,7 +516,8 @@ internal sealed partial class Connector(
     /// <summary>Stops using the connection for new calls. Called under the lock.</summary>
     private void SetAside(ClientConnection connection)
     {
-        var isOutdated = WhenOutdated(connection.Transport)?.IsCompleted == true || connection.Pauses.MayBeForgotten;
+        WasIdle = connection.GoAwayReason == Faults.Idle;
+        var isOutdated = WasIdle || WhenOutdated(connection.Transport)?.IsCompleted == true || connection.Pauses.MayBeForgotten;
         _hasLostConnection = !isOutdated;
         _ready = null;
         if (!isOutdated && connection.HasCrashed)

@@ -110,8 +110,7 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
             return Faults.Unreachable($"Cannot connect to {options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
         }
 
-        var isAgent = options.Resolved?.Route is not (null or WebSocketEndPoint);
-        if (!OldPeers.Includes(server, isInCluster: isAgent || options.Resolved?.Expected is not null))
+        if (!OldPeers.Includes(server, options.IsServerInCluster))
         {
             return null;
         }

@@ -10,19 +10,12 @@ namespace RpcNet.Client.Internal;
 /// only the order in which the connections take turns.
 /// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
-/// <param name="connectors">The connections that it chooses from.</param>
-/// <param name="main">The channel's own connections to the server; the same array unless this sender's are additional.</param>
-/// <param name="forwarded">The places of forwarded calls.</param>
-/// <param name="builtIn">The places of RpcNet's own calls.</param>
-/// <param name="overflow">Takes the calls that open streams would block.</param>
-internal sealed class DirectSender(
-    EndPoint endPoint, Connector[] connectors, Connector[] main, ForwardedCalls forwarded, ForwardedCalls builtIn,
-    IStreamOverflow overflow, TimeProvider time)
+/// <param name="connectors">The connections that take turns.</param>
+/// <param name="pool">Has those connections too, and finds a stream if they have none left.</param>
+internal sealed class DirectSender(EndPoint endPoint, Connector[] connectors, ConnectionPool pool, TimeProvider time)
 {
     private uint _next;
     private uint _nextAwaited;
-
-    private bool IsAdditional => connectors != main;
 
     public ValueTask<AttemptResult<TResponse>> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -31,13 +24,8 @@ internal sealed class DirectSender(
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
-        if (FindPlaces(method, setup) is { } places)
-        {
-            return SendUnaryInPlaceAsync(places, method, request, setup with { HasPlace = true }, cancellationToken);
-        }
-
         var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
-        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection && connection.TryWake(setup.Owner.Timeout))
+        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection)
         {
             try
             {
@@ -55,14 +43,6 @@ internal sealed class DirectSender(
         }
 
         return SendUnaryWhenReadyAsync(method, request, setup, cancellationToken);
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static async ValueTask<AttemptResult<TResponse>> SendUnaryInPlaceAsync<TRequest, TResponse>(
-        ForwardedCalls places, RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, CancellationToken token)
-    {
-        using var place = places.Enter();
-        return await place.Sender.SendUnaryAsync(method, request, setup, setup.Deadline.Remaining, token).ConfigureAwait(false);
     }
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
@@ -124,52 +104,30 @@ internal sealed class DirectSender(
         out ValueTask<AttemptResult<TResponse>> response,
         out bool tookSlot)
     {
-        // Set first, because the overflow may name another connection.
+        // Set first, because the pool may name another connection.
         setup.Received?.Connection = connection.Transport;
-        return connection.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
+        return connection.TryStart(method, request, setup, pool, timeout, cancellationToken, out response, out tookSlot);
     }
 
     /// <summary>Opens the stream of an attempt.</summary>
     public async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
-        var place = FindPlaces(method, setup)?.Enter();
-        try
-        {
-            setup = setup with { HasPlace = place is not null };
-            var connection = await (place?.Sender ?? this).GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-            setup.Received?.Connection = connection.Transport;
-            var attempt = await connection.Streams.OpenAsync(method, setup, overflow, cancellationToken).ConfigureAwait(false);
-            attempt.Place = place;
-            setup.Received?.OnOpened?.Invoke(setup.Received.Connection!);
-            return attempt;
-        }
-        catch
-        {
-            place?.Dispose();
-            throw;
-        }
+        var connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
+        var attempt = await pool.OpenAsync(connection.Streams, method, setup, cancellationToken).ConfigureAwait(false);
+        setup.Received?.OnOpened?.Invoke(setup.Received.Connection!);
+        return attempt;
     }
-
-    /// <summary>RpcNet's own calls avoid a full connection. Those that would have to yield avoid one that is half full.</summary>
-    private ForwardedCalls? FindPlaces(RpcMethod method, in CallSetup setup) =>
-        setup.HasPlace ? null
-        : setup.IsForwarded ? forwarded
-        : BuiltInServices.Contains(method) && IsFilledTo(setup.Owner.Yields ? 0.5 : 1) ? builtIn
-        : null;
-
-    private bool IsFilledTo(double share) =>
-        Array.Exists(connectors, c => c.Ready is { } ready && ready.AllCallsInFlight >= share * ready.CallCapacity);
 
     private ClientConnection? TryGetReady(RpcMethod method, SlotRequest? slot)
     {
-        if (connectors.Length == 1)
-        {
-            return connectors[0].Ready;
-        }
-
         if (slot is { ServerId: not 0 } && FindConnectionTo(slot.ServerId) is { } issuer)
         {
             return issuer;
+        }
+
+        if (connectors.Length == 1)
+        {
+            return connectors[0].Ready;
         }
 
         var start = Interlocked.Increment(ref _next);
@@ -188,40 +146,9 @@ internal sealed class DirectSender(
 
     /// <summary>Behind a load balancer, the connections to one address can lead to different servers.</summary>
     private ClientConnection? FindConnectionTo(long serverId) =>
-        connectors.Select(static c => c.Ready).FirstOrDefault(c => c?.Peer.Slots?.ServerId == serverId);
+        pool.Connectors.Select(static c => c.Ready).FirstOrDefault(c => c?.Peer.Slots?.ServerId == serverId);
 
-    /// <summary>
-    /// Returns a connection that is awake, or fails when the call's time is over. A server may have gone unnoticed during a
-    /// rest, and a call that was sent there couldn't be sent again.
-    /// </summary>
     private async ValueTask<ClientConnection> GetConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var connection = await FindConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-            if (connection.TryWake(setup.Owner.Timeout)
-                || await WakeAsync(connection, method, setup, cancellationToken).ConfigureAwait(false))
-            {
-                return connection;
-            }
-        }
-    }
-
-    private async Task<bool> WakeAsync(ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken token)
-    {
-        using var scope = new DeadlineScope(method, setup.Deadline, token);
-        try
-        {
-            return Array.Find(connectors, c => c.Usable == connection) is { } connector
-                && await connector.WakeAsync(connection, setup.Owner.Timeout).WaitAsync(scope.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
-        {
-            throw scope.Explain($"waiting for an answer from {endPoint}");
-        }
-    }
-
-    private async ValueTask<ClientConnection> FindConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
         if (setup.Owner.IsOrphaned)
         {
@@ -253,7 +180,7 @@ internal sealed class DirectSender(
         {
             try
             {
-                return await connector.GetAsync(WaitOf(call), cancellationToken).ConfigureAwait(false);
+                return await connector.GetAsync(call.ConnectionWait, cancellationToken).ConfigureAwait(false);
             }
             catch (RpcFaultException) when (call.ConnectionWait == ConnectionWait.Once && MeetsSilence(connector))
             {
@@ -264,10 +191,7 @@ internal sealed class DirectSender(
         }
     }
 
-    /// <summary>An open connection shows that the server exists, so a further one that gets no answer has met silence.</summary>
-    private bool MeetsSilence(Connector connector) => connector.IsUnanswered && Connector.FindOpen(main) is not null;
-
-    /// <summary>The picker has waited only for the channel's own connections.</summary>
-    private ConnectionWait WaitOf(ICallOwner call) =>
-        IsAdditional && call.ConnectionWait == ConnectionWait.None ? ConnectionWait.Once : call.ConnectionWait;
+    /// <summary>An open or idle connection has shown that the server exists, so a new one that gets no answer has met silence.</summary>
+    private bool MeetsSilence(Connector connector) =>
+        connector.IsUnanswered && (connector.WasIdle || Connector.FindOpen(connectors) is not null);
 }

@@ -10,7 +10,6 @@ internal interface ISubchannel
     bool IsConnected { get; }
 
     /// <summary>Whether it's worth restarting a call here that waits at a silent server. See <see cref="Silence.IsSteady"/>.</summary>
-    /// <remarks>A resting connection is woken for the next time.</remarks>
     bool IsSteady => IsConnected;
 
     /// <summary>Whether its connection has ended or the server's machine has refused one, so that there's no hope of an outage.</summary>
@@ -21,6 +20,9 @@ internal interface ISubchannel
     /// to exist. Otherwise the address may be wrong.
     /// </summary>
     bool IsUnanswered => false;
+
+    /// <summary>Whether the last connection was closed only because it was idle. The server then counts as known to exist.</summary>
+    bool WasIdle => false;
 
     /// <summary>When a connection last ended without a notice or a silence before; null for never.</summary>
     TimeSpan? CrashedAt => null;
@@ -62,12 +64,6 @@ internal interface ISubchannel
     /// <returns>What to wait for; null if a call can be sent now, or would fail immediately and say why.</returns>
     PendingConnection? StartConnecting(bool isUrgent);
 
-    /// <summary>Ends a rest. Returns whether a connection is ready, and a call with this timeout needn't wait for a ping.</summary>
-    bool TryWake(TimeSpan? timeout) => IsConnected;
-
-    /// <summary>Ends a rest. Returns what a call with this timeout waits for; null if nothing, or if no connection is ready.</summary>
-    PendingConnection? StartWaking(TimeSpan? timeout) => null;
-
     /// <summary>Makes all connections.</summary>
     /// <exception cref="RpcFaultException">Unavailable; the message says why.</exception>
     ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken);
@@ -89,8 +85,4 @@ internal interface ISubchannel
 /// <param name="Ended">Completes when the connection is ready or has failed.</param>
 /// <param name="StartedAt">The timestamp at which connecting started; null if the connection exists, but its server is silent.</param>
 /// <param name="LastFailure">Why the last try to connect has failed, if it has.</param>
-internal readonly record struct PendingConnection(Task Ended, long? StartedAt, RpcFaultException? LastFailure = null)
-{
-    /// <summary>Whether the connection exists and has rested. <see cref="StartedAt"/> is then when its server's answer is due.</summary>
-    public bool IsWaking { get; init; }
-}
+internal readonly record struct PendingConnection(Task Ended, long? StartedAt, RpcFaultException? LastFailure = null);

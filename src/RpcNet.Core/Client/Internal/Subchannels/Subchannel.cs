@@ -15,9 +15,8 @@ namespace RpcNet.Client.Internal;
 internal sealed class Subchannel : ISubchannel
 {
     private readonly Connector[] _connectors;
-    private readonly ForwardedCalls _forwarded;
-    private readonly ForwardedCalls _builtIn;
-    private readonly StreamOverflow _overflow;
+    private readonly ConnectionPool _pool;
+    private readonly DirectSender _sender;
 
     /// <param name="transport">The QUIC engine.</param>
     /// <param name="options">Options for one server (<see cref="RpcChannelOptions.For"/>).</param>
@@ -25,40 +24,29 @@ internal sealed class Subchannel : ISubchannel
     /// <param name="time">The clock.</param>
     /// <param name="random">The source of jitter.</param>
     /// <param name="stateChanged">Called when a connection changes its state. Must not block.</param>
-    /// <param name="main">Null, or the subchannel for which this is one more connection.</param>
     public Subchannel(
         ITransport transport,
         RpcChannelOptions options,
         ILogger logger,
         TimeProvider time,
         Random random,
-        Action<RpcChannelStateChange> stateChanged,
-        Subchannel? main = null)
+        Action<RpcChannelStateChange> stateChanged)
     {
-        var createAdditional = () =>
-        {
-            // Its callers have different locks, and a Random isn't thread-safe.
-            lock (random)
-            {
-                return new Subchannel(transport, options, logger, time, random, static _ => { }, main: this);
-            }
-        };
-        _forwarded = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: false);
-        _builtIn = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: true);
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         Time = time;
-        _connectors = new Connector[main is null ? options.Connections : 1];
-        for (var i = 0; i < _connectors.Length; i++)
-        {
-            var changes = new StateChanges(stateChanged, options.EndPoint, logger);
-            _connectors[i] = new Connector(transport, options, time, new RandomSource((ulong)random.NextInt64()), changes, logger);
-        }
 
-        _overflow = new StreamOverflow(_connectors, options, createAdditional, time, logger);
-        Sender = new DirectSender(options.EndPoint, _connectors, (main ?? this)._connectors, _forwarded, _builtIn, _overflow, time);
+        // A member keeps its connections within the cluster, which it's certain to need again.
+        var isWithinCluster = options.IsServerInCluster && options.Host?.MemberId is not null;
+        _connectors = [.. Enumerable.Range(0, options.Connections).Select(_ => CreateConnector(stateChanged, isWithinCluster))];
+        _pool = new ConnectionPool(_connectors, () => CreateConnector(static _ => { }, staysOpen: false), options.EndPoint, time, logger);
+        _sender = new DirectSender(options.EndPoint, _connectors, _pool, time);
+
+        Connector CreateConnector(Action<RpcChannelStateChange> report, bool staysOpen) =>
+            new(transport, options, time, new RandomSource((ulong)random.NextInt64()), new(report, options.EndPoint, logger), logger)
+            {
+                StaysOpen = staysOpen,
+            };
     }
-
-    public DirectSender Sender { get; }
 
     public TimeProvider Time { get; }
 
@@ -66,8 +54,7 @@ internal sealed class Subchannel : ISubchannel
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
-    public bool IsSteady =>
-        Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true } ready && ready.TryWake(timeout: null));
+    public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true });
 
     public bool IsKnownDown =>
         Array.Exists(_connectors, static c => c.IsKnownDown) && Connector.FindOpen(_connectors) is null;
@@ -78,15 +65,9 @@ internal sealed class Subchannel : ISubchannel
 
     public bool IsUnanswered => Array.Exists(_connectors, static c => c.IsUnanswered) && !IsKnownDown;
 
-    public IEnumerable<ClientConnection> Connections =>
-        _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
-            .Concat(Additional.SelectMany(static s => s.Connections));
+    public bool WasIdle => Array.Exists(_connectors, static c => c.WasIdle);
 
-    /// <summary>The first connection, if it's ready for new calls. An additional subchannel has no other.</summary>
-    public ClientConnection? FirstReady => _connectors[0].Ready;
-
-    /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
-    public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
+    public IEnumerable<ClientConnection> Connections => _pool.Connectors.Select(static c => c.Usable).OfType<ClientConnection>();
 
     public SlotSettings? Slots => Connector.FindOpen(_connectors)?.Usable?.Peer.Slots;
 
@@ -94,15 +75,13 @@ internal sealed class Subchannel : ISubchannel
         Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: true })
         && !Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: false });
 
-    private List<Subchannel> Additional => [.. _forwarded.Additional, .. _builtIn.Additional, .. _overflow.Additional];
-
     public ValueTask<AttemptResult<TResponse>> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
-        Sender.SendUnaryAsync(method, request, setup, timeout, cancellationToken);
+        _sender.SendUnaryAsync(method, request, setup, timeout, cancellationToken);
 
     public async ValueTask<AttemptResult<TOutput>> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
@@ -111,7 +90,7 @@ internal sealed class Subchannel : ISubchannel
         CallSetup setup,
         CancellationToken cancellationToken)
     {
-        var attempt = await Sender.OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
+        var attempt = await _sender.OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
         return await StreamAttempt.ClientStreamingAsync(attempt, method, request, input).ConfigureAwait(false);
     }
 
@@ -121,7 +100,7 @@ internal sealed class Subchannel : ISubchannel
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
         CancellationToken cancellationToken) =>
-        StreamAttempt.StreamAsync(() => Sender.OpenStreamAsync(method, setup, cancellationToken), method, request, input);
+        StreamAttempt.StreamAsync(() => _sender.OpenStreamAsync(method, setup, cancellationToken), method, request, input);
 
     public void WatchHealth(Action changed) => Array.ForEach(_connectors, c => c.HealthChanged = changed);
 
@@ -137,24 +116,6 @@ internal sealed class Subchannel : ISubchannel
         };
     }
 
-    public bool TryWake(TimeSpan? timeout)
-    {
-        foreach (var connector in _connectors)
-        {
-            if (connector.Ready?.TryWake(timeout) == true)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    public PendingConnection? StartWaking(TimeSpan? timeout) =>
-        !TryWake(timeout) && Array.Find(_connectors, static c => c.Ready is not null) is { Usable: { } resting } connector
-            ? new(connector.WakeAsync(resting, timeout), resting.AnswerDueAt) { IsWaking = true }
-            : null;
-
     public async ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken)
     {
         foreach (var connection in _connectors)
@@ -163,20 +124,7 @@ internal sealed class Subchannel : ISubchannel
         }
     }
 
-    public void Recall(Func<ICallOwner, bool> filter, string? reason)
-    {
-        Array.ForEach(_connectors, c => c.Recall(filter, reason));
-        Additional.ForEach(s => s.Recall(filter, reason));
-    }
+    public void Recall(Func<ICallOwner, bool> filter, string? reason) => Array.ForEach(_pool.Connectors, c => c.Recall(filter, reason));
 
-    public async ValueTask CloseAsync(string? reason)
-    {
-        var closing = Task.WhenAll(_forwarded.CloseAsync(reason), _builtIn.CloseAsync(reason), _overflow.CloseAsync(reason));
-        foreach (var connection in _connectors)
-        {
-            await connection.CloseAsync(reason).ConfigureAwait(false);
-        }
-
-        await closing.ConfigureAwait(false);
-    }
+    public ValueTask CloseAsync(string? reason) => new(_pool.CloseAsync(reason));
 }

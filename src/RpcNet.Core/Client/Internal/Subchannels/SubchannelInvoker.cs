@@ -12,8 +12,6 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
 
     public bool IsOrphaned => false;
 
-    public bool Yields { get; init; }
-
     public bool CanMove() => true;
 
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
@@ -27,8 +25,7 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken)
     {
-        var setup = SetupOf(options) with { Owner = new SubchannelInvoker(subchannel) { Yields = true } };
-        var items = subchannel.InvokeStreaming(method, request, input, setup, cancellationToken).Select(GetAnswer);
+        var items = subchannel.InvokeStreaming(method, request, input, SetupOf(options), cancellationToken).Select(GetAnswer);
         return subchannel.Telemetry is { IsEnabled: true } telemetry
             ? telemetry.MeasureStreamAsync(method, items, static (items, _) => items, CancellationToken.None)
             : items;

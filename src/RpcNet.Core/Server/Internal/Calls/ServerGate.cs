@@ -24,8 +24,6 @@ internal sealed class ServerGate(int maxConcurrentCalls)
     /// <summary>Without the calls to RpcNet's own services.</summary>
     public int CallsInFlight => Volatile.Read(ref _calls.InFlight);
 
-    public double ShareInUse => (double)CallsInFlight / MaxConcurrentCalls;
-
     /// <summary>Null until the server drains.</summary>
     public string? DrainReason => _drainReason;
 

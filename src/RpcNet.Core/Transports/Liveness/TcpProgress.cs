@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace RpcNet.Transports.Tcp;
+namespace RpcNet.Transports.Liveness;
 
 /// <summary>What the kernel says about the data that a TCP socket sends.</summary>
 /// <param name="IsWaiting">Whether data is unacknowledged, although the peer has room for it.</param>

@@ -6,7 +6,6 @@ using RpcNet.Client.Internal;
 using RpcNet.Framing;
 using RpcNet.Hosting.Tests.Calls.Slots;
 using RpcNet.Hosting.Tests.Calls.Support;
-using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
@@ -17,8 +16,8 @@ using Message = RpcNet.Hosting.Tests.Calls.Support.Message;
 
 namespace RpcNet.Hosting.Tests.Calls;
 
-/// <summary>Streams on a replaced connection count toward the limit of the next one, unless both sides have room.</summary>
-public sealed class ReplacedConnectionTests : IAsyncDisposable
+/// <summary>A channel adds connections while calls wait for streams, and closes the idle ones, on every engine.</summary>
+public sealed class ConnectionPoolTests : IAsyncDisposable
 {
     private const int SmallLimit = 4;
     private const int CallsWait = 1030;
@@ -32,9 +31,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     private readonly Exchange _exchange = new();
     private readonly SemaphoreSlim _ends = new(0);
     private ITransport _engine = new InMemoryNetwork().CreateTransport("host");
-    private int _limit = SmallLimit;
-    private volatile bool _isClientFull;
-    private volatile bool _isServerFull;
+    private volatile bool _refusesConnections;
     private RpcServer _server = null!;
     private RpcListener _listener = null!;
     private RpcChannel _channel = null!;
@@ -47,73 +44,50 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     [TierData(Tier.CI, "Ngtcp2", RpcMethodKind.ServerStreaming)]
     [TierData(Tier.CI, "Tcp", RpcMethodKind.ClientStreaming)]
     [TierData(Tier.CI, "SystemNetQuic", RpcMethodKind.Bidirectional)]
-    public async Task Backlog_OfAClientWithoutRoom_StartsOnlyAsOldStreamsEnd(string engine, RpcMethodKind kind)
+    public async Task Streams_BeyondAConnection_StartAtOnceOnOthersThatCloseWhenIdle(string engine, RpcMethodKind kind)
     {
         UseEngine(engine);
-        _isClientFull = true;
+
+        // The client's clock stands still, so the pool can't have waited for anything.
         var calls = await StartAsync(3 * SmallLimit, kind);
 
-        await AgeAsync();
-        await AwaitWarningAsync();
-        await AssertStartedAsync(SmallLimit);
-        await Eventually.Soon(_channel.CreateClient<IFeeds>().StoreAsync(new byte[20_000]));
-
-        // Streams count on every old connection.
-        _ends.Release();
-        await Eventually.True(() => _exchange.Started > SmallLimit);
-        await AgeAsync();
-        await AssertStartedAsync(SmallLimit + 1);
-
+        Assert.Equal(3, _server.Connections);
         _ends.Release(3 * SmallLimit);
         await Eventually.Soon(calls);
-    }
-
-    [Theory]
-    [Tier(Tier.CI)]
-    [InlineData(true, "this process is short of memory")]
-    [InlineData(false, "the server uses about half of its MaxConcurrentCalls or more, or is short of memory")]
-    public async Task Stream_BeyondTheDefaultLimit_WaitsWithAWarning(bool isClientFull, string reason)
-    {
-        _limit = new RpcLimits().CallsPerConnection;
-        _isClientFull = isClientFull;
-        _isServerFull = !isClientFull;
-        await StartAsync(_limit);
-        await AgeAsync();
-
-        _ = BeginAsync(1);
-
-        await AwaitWarningAsync();
-        Assert.Contains(_log.Texts, text => text.Contains(reason, StringComparison.Ordinal));
-        await AssertStartedAsync(_limit);
+        await AdvanceClientUntilAsync(() => _server.Connections == 0, step: TimeSpan.FromSeconds(1));
+        await Eventually.Soon(_channel.CreateClient<IFeeds>().StoreAsync([]));
+        Assert.Empty(_log.Ids);
     }
 
     [Fact]
-    public async Task Backlog_AtAServerWithoutRoom_Waits()
+    public async Task AddedConnection_BesideABusyOne_ClosesAndIsAddedAgain()
     {
-        _isServerFull = true;
-        await StartAsync(2 * SmallLimit);
-
-        await AgeAsync();
-
-        await AwaitWarningAsync();
-        await AssertStartedAsync(SmallLimit);
-    }
-
-    [Fact]
-    public async Task Backlog_ThatWaitsThroughManyAges_LosesNoCall()
-    {
-        const int Waiting = 200;
-        await HoldNewStreamsAsync();
-        var calls = BeginAsync(Waiting);
-
-        for (var ages = 0; ages < 10; ages++)
+        await StartAsync(SmallLimit);
+        for (var round = 1; round <= 2; round++)
         {
-            await AssertStartedAsync(SmallLimit);
-            await AgeAsync();
+            await Eventually.Soon(_channel.CreateClient<IFeeds>().StoreAsync(new byte[20_000]));
+            Assert.Equal(2, _server.Connections);
+            await AdvanceClientUntilAsync(() => _server.Connections == 1, step: TimeSpan.FromSeconds(1));
         }
 
-        _ends.Release(SmallLimit + Waiting);
-        await Eventually.Soon(calls);
+        Assert.Equal(SmallLimit, _exchange.Running);
+    }
+
+    [Fact]
+    public async Task Calls_WhileTheirConnectionClosesForIdleness_AllSucceed()
+    {
+        await StartAsync(count: 0);
+        _exchange.OnCall = null;
+        var kinds = Enum.GetValues<RpcMethodKind>();
+        for (var i = 0; i < 100; i++)
+        {
+            var kind = kinds[i % kinds.Length];
+            var connection = _channel.Connections.Single();
+            await Eventually.Soon(Task.WhenAll(Task.Run(() => connection.StandDown(Faults.Idle)), Task.Run(() => BeginAsync(1, kind))));
+            await Eventually.Soon(_channel.ConnectAsync());
+        }
+
+        Assert.Equal(100, _exchange.Started);
     }
 
     [Fact]
@@ -127,7 +101,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Streams_BesideEndlessOnesWhileBothSidesHaveRoom_StartAtOnce()
+    public async Task Streams_BesideEndlessOnesOnReplacedConnections_StartAtOnce()
     {
         await StartAsync(SmallLimit);
 
@@ -140,53 +114,37 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Streams_AtTheBusySuccessorOfAStoppingServer_StartAtOnce()
-    {
-        _isServerFull = true;
-        await StartAsync(SmallLimit);
-        await ReplaceServerAsync();
-
-        _ = BeginAsync(SmallLimit);
-
-        await AssertStartedAsync(2 * SmallLimit);
-    }
-
-    [Fact]
-    public async Task WaitingStream_WhenTheOldConnectionCloses_Starts()
-    {
-        // These readers don't ask for another item, so their calls never notice the end.
-        _isClientFull = true;
-        await StartAsync(count: 0);
-        _exchange.OnCall = null;
-        _exchange.Download = static (request, _) => AsyncEnumerable.Repeat(request, int.MaxValue);
-        for (var i = 0; i < SmallLimit; i++)
-        {
-            var reader = _client.DownloadAsync(CallKinds.OfSize(10_000)).GetAsyncEnumerator();
-            _owned.Push(reader);
-            await Eventually.Soon(reader.MoveNextAsync());
-        }
-
-        var oldListener = _listener;
-        await ReplaceServerAsync();
-        var call = BeginAsync(1, RpcMethodKind.ClientStreaming);
-        await AssertStartedAsync(SmallLimit);
-
-        await oldListener.DisposeAsync();
-
-        await Eventually.Soon(call);
-    }
-
-    [Fact]
-    public async Task WaitingStream_WhenMemoryBecomesFree_Starts()
+    public async Task WaitingStream_WhenConnectingWorksAgain_StartsAfterOneWarning()
     {
         await HoldNewStreamsAsync();
         _ = BeginAsync(1);
         await AwaitWarningAsync();
         await AssertStartedAsync(SmallLimit);
 
-        _isClientFull = false;
+        _refusesConnections = false;
 
         await AdvanceClientUntilAsync(() => _exchange.Started > SmallLimit);
+        Assert.Equal([CallsWait], _log.Ids);
+    }
+
+    [Fact]
+    public async Task WaitingStreams_GetFreeStreamsInTheirOrder()
+    {
+        await HoldNewStreamsAsync();
+        List<string> started = [];
+        _exchange.Download = (request, _) =>
+        {
+            started.Add(request.Text);
+            return AsyncEnumerable.Empty<Message>();
+        };
+        _exchange.OnCall = null;
+        string[] names = ["a", "b", "c", "d", "e"];
+        var calls = Task.WhenAll(names.Select(name => _client.DownloadAsync(new Message([], name)).ToListAsync().AsTask()));
+
+        _ends.Release();
+
+        await Eventually.Soon(calls);
+        Assert.Equal(names, started.Where(names.Contains));
     }
 
     [Fact]
@@ -233,9 +191,6 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         _ends.Dispose();
     }
 
-    private static MemoryBudget CreateMemory(Func<bool> isFull) =>
-        new(stated: null, new HeapRoom(limit: 192 << 20, () => isFull() ? 104 << 20 : 0));
-
     private void UseEngine(string engine)
     {
         Assert.SkipWhen(engine == "Ngtcp2" && !Ngtcp2Transport.IsSupported, "libngtcp2 can't be loaded.");
@@ -249,7 +204,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         };
     }
 
-    /// <summary>Starts a server and streams that each run until the test ends one. Returns when the connection has its share.</summary>
+    /// <summary>Starts a server and streams that each run until the test ends one. Returns when they run.</summary>
     private async Task<Task> StartAsync(int count, RpcMethodKind kind = RpcMethodKind.ServerStreaming)
     {
         _exchange.OnCall = (_, token) => new(_ends.WaitAsync(token));
@@ -258,16 +213,15 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         {
             Target = _listener.LocalEndPoint,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
-            Memory = CreateMemory(() => _isClientFull),
             IdleTimeout = Eventually.Limit,
         };
-        var transport = new LoadBalancer(_engine, () => _listener.LocalEndPoint);
+        var transport = new RefusingTransport(_engine, () => _refusesConnections);
         _channel = new RpcChannel(transport, options, new LoggerFactory([_log]), _clientTime);
         _owned.Push(_channel);
         _client = _channel.CreateClient<IExchange>();
 
         var calls = BeginAsync(count, kind);
-        await AssertStartedAsync(Math.Min(count, _limit));
+        await AssertStartedAsync(count);
         return calls;
     }
 
@@ -276,8 +230,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         var options = new RpcServerOptions
         {
             MaxConnectionAge = Age,
-            Limits = new RpcLimits { CallsPerConnection = _limit },
-            Memory = CreateMemory(() => _isServerFull),
+            Limits = new RpcLimits { CallsPerConnection = SmallLimit },
         };
         var services = new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IFeeds>(new Store());
         _server = new RpcServer(services, options, timeProvider: _serverTime);
@@ -295,7 +248,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         DefaultStreamErrorCode = options.DefaultStreamErrorCode,
         DefaultCloseErrorCode = options.DefaultCloseErrorCode,
         IdleTimeout = Eventually.Limit,
-        MaxInboundBidirectionalStreams = _limit,
+        MaxInboundBidirectionalStreams = SmallLimit,
     };
 
     private Task<List<Message>[]> BeginAsync(int count, RpcMethodKind kind = RpcMethodKind.ServerStreaming) =>
@@ -303,9 +256,8 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
 
     private async Task HoldNewStreamsAsync()
     {
-        _isClientFull = true;
         await StartAsync(SmallLimit);
-        await AgeAsync();
+        _refusesConnections = true;
     }
 
     /// <summary>Returns when the channel has a new connection.</summary>
@@ -325,17 +277,6 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         await Eventually.Soon(_channel.ConnectAsync());
     }
 
-    private async Task ReplaceServerAsync()
-    {
-        // A channel backs off from a server that stops right after it has connected.
-        _clientTime.Advance(TimeSpan.FromSeconds(1));
-        var old = _server;
-        await ServeAsync();
-        _ = old.DrainAsync("it stops", TimeSpan.FromHours(1));
-        await Eventually.True(() => !_channel.IsReady);
-        await Eventually.Soon(_channel.ConnectAsync());
-    }
-
     /// <summary>The unary call must never wait for streams. It also gives a surplus stream the time to arrive.</summary>
     private async Task AssertStartedAsync(int count)
     {
@@ -346,9 +287,9 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
 
     private Task AwaitWarningAsync() => AdvanceClientUntilAsync(() => _log.Ids.Contains(CallsWait));
 
-    private Task AdvanceClientUntilAsync(Func<bool> condition) => Eventually.True(() =>
+    private Task AdvanceClientUntilAsync(Func<bool> condition, TimeSpan? step = null) => Eventually.True(() =>
     {
-        _clientTime.Advance(TimeSpan.FromMilliseconds(100));
+        _clientTime.Advance(step ?? TimeSpan.FromMilliseconds(100));
         return condition();
     });
 
@@ -361,8 +302,7 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
         public Task<int> StoreInTurnAsync(byte[] data) => StoreAsync(data);
     }
 
-    /// <summary>Leads new connections to the newest server.</summary>
-    private sealed class LoadBalancer(ITransport engine, Func<IPEndPoint> newest) : ITransport
+    private sealed class RefusingTransport(ITransport engine, Func<bool> refuses) : ITransport
     {
         public string Name => engine.Name;
 
@@ -370,6 +310,8 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
             engine.ListenAsync(options, cancellationToken);
 
         public ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
-            engine.ConnectAsync(options.With(newest(), options.Tls), cancellationToken);
+            refuses()
+                ? throw new TransportException(TransportError.ConnectionRefused, "It was refused.")
+                : engine.ConnectAsync(options, cancellationToken);
     }
 }
