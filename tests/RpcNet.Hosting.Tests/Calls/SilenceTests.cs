@@ -126,16 +126,34 @@ public sealed class SilenceTests : IAsyncLifetime
         }
     }
 
+    /// <summary>The old tether stays open, as it does behind a firewall that has forgotten it.</summary>
     [Theory(Timeout = Limit)]
-    [MemberData(nameof(Engines))]
-    public async Task UdpPort_Closed_EndsTheCallsOnlyWithoutATether(string engine)
+    [MemberData(nameof(Resets))]
+    public async Task UdpPort_ClosedWhileNewTethersFail_EndsTheCalls(string engine, bool refusesNewOnes)
     {
         var calls = await StartAsync(engine, size: 10);
-        _tcp.IsDown = true;
+        _tcp.IsDown = !refusesNewOnes;
+        _tcp.Refuses = refusesNewOnes;
+
+        await _udp.DisposeAsync();
+
+        foreach (var call in calls)
+        {
+            Assert.Contains("has ended", (await Assert.ThrowsAsync<RpcFaultException>(() => call)).Message);
+        }
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task UdpPort_ClosedWhileTheServerAcceptsATether_KeepsTheCallsUntilThatEnds(string engine)
+    {
+        // An inquiry lasts a share of the idle timeout, which must be enough for a handshake on a busy machine.
+        var calls = await StartAsync(engine, size: 10, idleTimeout: TimeSpan.FromSeconds(2.5));
 
         await _udp.DisposeAsync();
         await Eventually.True(() => Watch.IsSilent);
         Assert.DoesNotContain(calls, static call => call.IsCompleted);
+        _tcp.IsDown = true;
         _tcp.ResetAll();
 
         foreach (var call in calls)
@@ -152,7 +170,7 @@ public sealed class SilenceTests : IAsyncLifetime
     }
 
     /// <summary>Returns one running call of each kind. Their handlers answer when they're released.</summary>
-    private async Task<List<Task>> StartAsync(string engine, int size)
+    private async Task<List<Task>> StartAsync(string engine, int size, TimeSpan? idleTimeout = null)
     {
         _server = new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange), new RpcServerOptions());
         var tls = new TlsServerOptions
@@ -174,7 +192,7 @@ public sealed class SilenceTests : IAsyncLifetime
             Target = _udp.EndPoint,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
             ConnectTimeout = TimeSpan.FromSeconds(20),
-            IdleTimeout = s_idleTimeout,
+            IdleTimeout = idleTimeout ?? s_idleTimeout,
             KeepAliveInterval = 0.4 * s_idleTimeout,
         }));
 

@@ -122,13 +122,13 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     /// <summary>ICMP has said that the peer's UDP port is closed. A firewall can say that too.</summary>
     public void OnUdpRefused()
     {
-        if (!_isInquiring)
+        // A server that accepts a new tether is alive, so that only UDP is blocked. An old tether proves nothing.
+        if (!_isUdpRefused)
         {
-            // The tether may have died unnoticed, so it counts only if this byte arrives.
-            Tether?.KeepAlive();
+            Tether?.Doubt();
         }
 
-        Doubt(startsInquiry: true, isUdpRefused: true);
+        Doubt(startsInquiry: Tether?.IsConfirmed != true, isUdpRefused: true);
     }
 
     /// <summary>Returns the time until the next check, or null if the peer is lost. Earlier checks do no harm.</summary>
@@ -225,7 +225,8 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
             return _nextPingAt - now;
         }
 
-        if (_pingsSent > 1 && Status.State == PeerState.Alive)
+        var isOnlyUdpBlocked = !_isProcessGone && Tether?.IsConfirmed == true;
+        if (_pingsSent > 1 && (Status.State == PeerState.Alive || isOnlyUdpBlocked))
         {
             _isInquiring = false;
             _isProcessGone = false;
@@ -234,14 +235,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
         if (_pingsSent == Pings)
         {
-            var isOnlyUdpBlocked = !_isProcessGone && Tether?.IsAcknowledged == true;
-            if (!isOnlyUdpBlocked)
-            {
-                return null;
-            }
-
-            _isInquiring = false;
-            return TimeSpan.MaxValue;
+            return null;
         }
 
         var interval = (PingShare * IdleTimeout) + roundTrip;

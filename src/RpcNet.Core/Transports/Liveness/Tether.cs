@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RpcNet.Threading;
 
 namespace RpcNet.Transports.Liveness;
 
@@ -31,14 +32,17 @@ internal sealed class Tether
 
     private const byte SignOfLife = (byte)'!';
 
+    private readonly Signal _doubts = new();
     private Socket? _socket;
+    private volatile bool _isDoubted;
 
     public bool IsAttached => Volatile.Read(ref _socket) is not null;
 
-    /// <summary>Whether the peer's machine has acknowledged all that was sent. Only Linux tells, so it's false elsewhere.</summary>
-    public bool IsAcknowledged =>
-        Volatile.Read(ref _socket) is { } socket
-        && TcpProgress.Of(socket) is { AcknowledgedBytes: > 0, IsWaiting: false, IsRetrying: false };
+    /// <summary>Whether the peer's process has accepted the tether since the last <see cref="Doubt"/>.</summary>
+    public bool IsConfirmed => IsAttached && !_isDoubted;
+
+    /// <summary>Completes at the next <see cref="Doubt"/>.</summary>
+    public Task Doubted => _doubts.Next;
 
     /// <summary>Returns where the client can attach, at a server. Null if it can't.</summary>
     public Func<TetherAcceptor?>? GetAcceptor { get; set; }
@@ -51,6 +55,7 @@ internal sealed class Tether
             socket.Blocking = false;
             socket.NoDelay = true;
             Interlocked.Exchange(ref _socket, socket)?.Dispose();
+            _isDoubted = false;
             var buffer = new byte[64];
             while (await socket.ReceiveAsync(buffer, cancellationToken).ConfigureAwait(false) > 0)
             {
@@ -73,6 +78,13 @@ internal sealed class Tether
             Interlocked.CompareExchange(ref _socket, null, socket);
             socket.Dispose();
         }
+    }
+
+    /// <summary>Asks for a new socket, because a firewall may have dropped this one without a word.</summary>
+    public void Doubt()
+    {
+        _isDoubted = true;
+        _doubts.Raise();
     }
 
     /// <summary>Sends a byte. It neither blocks nor throws: the reader reports errors.</summary>

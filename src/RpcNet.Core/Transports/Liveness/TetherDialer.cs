@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace RpcNet.Transports.Liveness;
 
 /// <summary>
-/// Attaches a client's tether and keeps it open. If the other end closes it, the dialer connects again at once. A server's
-/// machine that refuses this says that the process has ended.
+/// Attaches a client's tether and keeps it open. If the other end closes it, or if it's doubted, the dialer connects
+/// again at once. A server's machine that refuses this says that the process has ended.
 /// </summary>
 internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long token, TimeProvider time)
 {
@@ -24,6 +24,9 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
 
         /// <summary>The tether was attached, and has ended for another reason.</summary>
         Ended,
+
+        /// <summary>The tether stays attached until another one replaces it.</summary>
+        Doubted,
 
         /// <summary>Nobody listens, or the listener doesn't know the token.</summary>
         Refused,
@@ -52,6 +55,12 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
                 redials = 0;
             }
 
+            if (outcome == Outcome.Doubted)
+            {
+                redials = 1;
+                continue;
+            }
+
             // A middlebox that closes each new tether must not cause a busy loop.
             if (outcome == Outcome.Closed && redials < MaxFailuresInARow)
             {
@@ -68,20 +77,28 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
 
     private async Task<Outcome> TryHoldAsync(CancellationToken ended)
     {
+        Socket? socket = null;
         try
         {
-            using var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             if (!await GreetAsync(socket, ended).ConfigureAwait(false))
             {
                 return Outcome.Refused;
             }
 
-            var holding = watch.Tether!.HoldAsync(socket, ended);
+            var doubted = watch.Tether!.Doubted;
+            var holding = watch.Tether.HoldAsync(socket, ended);
+            socket = null;
 
             // All tethers of a process send at the same moments, so that an idle process wakes up once for them.
             var untilNext = s_interval - TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks % s_interval.Ticks);
             using var keepAlive = time.CreateTimer(_ => KeepAlive(), null, untilNext, s_interval);
             _tried.TrySetResult();
+            if (await Task.WhenAny(holding, doubted).ConfigureAwait(false) == doubted)
+            {
+                return Outcome.Doubted;
+            }
+
             return await holding.ConfigureAwait(false) == TetherEnd.Here ? Outcome.Ended : Outcome.Closed;
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
@@ -92,6 +109,10 @@ internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long toke
         {
             // The network doesn't let TCP through, or the connection has ended.
             return Outcome.Unanswered;
+        }
+        finally
+        {
+            socket?.Dispose();
         }
     }
 

@@ -23,10 +23,6 @@ internal sealed class UdpPath(IPEndPoint target) : BreakablePath
 
     public override IPEndPoint EndPoint => _proxy.EndPoint;
 
-    public long Packets => _proxy.ToTargetStatistics.Received + _proxy.ToClientStatistics.Received;
-
-    public void Delay(TimeSpan eachWay) => _proxy.SetFaults(new UdpFaults { Delay = eachWay });
-
     public override void Cut() => _proxy.SetFaults(new UdpFaults { Blackhole = true });
 
     public override void Restore() => _proxy.SetFaults(UdpFaults.None);

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace RpcNet.Transports.Liveness;
+namespace RpcNet.Transports.Tcp;
 
 /// <summary>What the kernel says about the data that a TCP socket sends.</summary>
 /// <param name="IsWaiting">Whether data is unacknowledged, although the peer has room for it.</param>
