@@ -51,6 +51,8 @@ const string Help = """
                                    dns-loss and subscriptions; grpc has EnableMultipleHttp2Connections, and Kestrel a
                                    HandshakeTimeout of 100 s; in the systems rpcnet-agent and rpcnet-agent/Tcp, the server is an agent
 
+    compare --scenarios many-streams   is like networks, with open-streams, growing-streams and small-server; use --at-once 1
+
     bottlenecks                    shares slow lines between the ngtcp2 engine and TCP downloads, and counts lost packets
       --controls NAMES             values of CongestionControl (default: Cubic,Bbr)
       --draws N                    draws that many lines and workloads at random (default: nine fixed cases)
@@ -134,7 +136,7 @@ try
                 Console.WriteLine($"{scenario.Name,-17} {scenario.Title}");
             }
 
-            foreach (var outage in Outage.All.Concat(Outage.Networks))
+            foreach (var outage in Outage.All.Concat(Outage.Networks).Concat(Outage.ManyStreams))
             {
                 Console.WriteLine($"{outage.Name,-17} {outage.Title}");
             }

@@ -17,4 +17,13 @@ internal enum CallerScript
 
     /// <summary>The streams and writes of <see cref="Subscriptions"/>.</summary>
     Subscribe,
+
+    /// <inheritdoc cref="Disturbance.OpenStreams"/>
+    OpenStreams,
+
+    /// <inheritdoc cref="Disturbance.GrowStreams"/>
+    GrowStreams,
+
+    /// <inheritdoc cref="Disturbance.CrowdServer"/>
+    CrowdServer,
 }

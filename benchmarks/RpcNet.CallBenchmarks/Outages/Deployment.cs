@@ -16,6 +16,10 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
 {
     private const string AnyAddress = "0.0.0.0";
 
+    // .NET limits the heap to three quarters of a container of 256 MiB.
+    private const int SmallServerHeapBytes = 192 << 20;
+    private const int SmallServerDataMebibytes = 90;
+
     // Many processes start at once, on few cores.
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
@@ -164,6 +168,11 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
             environment["RpcNet__Authorization__AllowAnonymous"] = "true";
         }
 
+        if (IsSmall(index))
+        {
+            environment["DOTNET_GCHeapHardLimit"] = $"{SmallServerHeapBytes:X}";
+        }
+
         return ChildProcess.StartBehind(command, name, environment, FindLog(name), OutageProcess.Command);
     }
 
@@ -173,7 +182,8 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
         var level = logFolder is null ? LogLevel.Error : LogLevel.Information;
         var plan = new HostPlan(system.Id, _hosts[index].Address, servers, FindCertificates(index), level)
         {
-            TunesGrpc = Outage.Networks.Contains(outage),
+            TunesGrpc = Outage.Networks.Contains(outage) || Outage.ManyStreams.Contains(outage),
+            OwnMebibytes = IsSmall(index) ? SmallServerDataMebibytes : 0,
             IsAnonymous = IsAnonymous,
         };
         if (system.HasAgent)
@@ -194,6 +204,8 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
         // Like a pod, a replica listens on all addresses and doesn't know the other replica.
         return plan with { Address = AnyAddress, Servers = [AnyAddress] };
     }
+
+    private bool IsSmall(int index) => outage.Disturbance == Disturbance.CrowdServer && index < outage.Servers;
 
     private string FindName(int index) => index < outage.Servers ? $"worker-{index}" : "caller";
 

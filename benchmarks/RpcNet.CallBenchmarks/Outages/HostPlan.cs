@@ -18,6 +18,9 @@ internal sealed record HostPlan(string System, string Address, string[] Servers,
     /// <summary>Whether RpcNet's caller presents no certificate. The caller of gRPC never presents one.</summary>
     public bool IsAnonymous { get; init; }
 
+    /// <summary>The data that a server keeps for itself.</summary>
+    public int OwnMebibytes { get; init; }
+
     /// <summary>The address at which the server, as an agent, dials the caller; null if the caller dials.</summary>
     public string? Hub { get; init; }
 

@@ -35,6 +35,15 @@ internal enum Disturbance
 
     /// <summary>The caller keeps many streams open.</summary>
     Subscribe,
+
+    /// <summary>The caller opens many streams at once.</summary>
+    OpenStreams,
+
+    /// <summary>The caller opens streams steadily, and makes large writes meanwhile.</summary>
+    GrowStreams,
+
+    /// <summary>The caller opens streams at a server that has little memory left.</summary>
+    CrowdServer,
 }
 
 /// <summary>One event that happens while a caller sends calls.</summary>
@@ -49,6 +58,9 @@ internal sealed record Outage(string Name, string Title, Disturbance Disturbance
 
     /// <summary>The name of the events in <see cref="Networks"/> on the command line.</summary>
     public const string NetworksGroup = "networks";
+
+    /// <summary>The name of the events in <see cref="ManyStreams"/> on the command line.</summary>
+    public const string ManyStreamsGroup = "many-streams";
 
     // Calls to a worker that never answers take their whole deadline after the load, so the load is shorter.
     private const int SecondsAfterLoss = 10;
@@ -93,6 +105,20 @@ internal sealed record Outage(string Name, string Title, Disturbance Disturbance
         },
     ];
 
+    /// <summary>The events in which one channel needs several connections.</summary>
+    public static readonly IReadOnlyList<Outage> ManyStreams =
+    [
+        new("open-streams", "A channel opens 10,000 subscriptions", Disturbance.OpenStreams) { Servers = 1 },
+        new("growing-streams", "60 writes of 100 KB have 1 s each, while subscriptions pass 1,024", Disturbance.GrowStreams)
+        {
+            Servers = 1,
+        },
+        new("small-server", "2,000 subscriptions at a server of 256 MiB with 90 MiB of its own data", Disturbance.CrowdServer)
+        {
+            Servers = 1,
+        },
+    ];
+
     /// <summary>One server is called by its address. Several are a cluster's workers or a Service's replicas.</summary>
     public int Servers { get; init; } = 3;
 
@@ -103,7 +129,8 @@ internal sealed record Outage(string Name, string Title, Disturbance Disturbance
 
     /// <summary>Whether the caller runs a <see cref="CallerScript"/> instead of the load.</summary>
     public bool IsScripted => Disturbance
-        is Disturbance.FreezeCaller or Disturbance.Restart or Disturbance.LoseQuery or Disturbance.Subscribe;
+        is Disturbance.FreezeCaller or Disturbance.Restart or Disturbance.LoseQuery or Disturbance.Subscribe
+        or Disturbance.OpenStreams or Disturbance.GrowStreams or Disturbance.CrowdServer;
 
     /// <summary>The events in which a link returns, with each of the other faults. They run only by name.</summary>
     private static IEnumerable<Outage> Variants =>
@@ -120,5 +147,6 @@ internal sealed record Outage(string Name, string Title, Disturbance Disturbance
         .. All.Where(outage => names.Contains(Group) || names.Contains(outage.Name)),
         .. Variants.Where(outage => names.Contains(outage.Name)),
         .. Networks.Where(outage => names.Contains(NetworksGroup) || names.Contains(outage.Name)),
+        .. ManyStreams.Where(outage => names.Contains(ManyStreamsGroup) || names.Contains(outage.Name)),
     ];
 }

@@ -21,19 +21,22 @@ internal static class OutageProcess
         }
         else
         {
-            await ServeAsync(program);
+            await ServeAsync(program, plan);
         }
 
         return 0;
     }
 
-    private static async Task ServeAsync(IOutageProgram program)
+    private static async Task ServeAsync(IOutageProgram program, HostPlan plan)
     {
         ReadCommands(static _ => { });
+        var ownData = new byte[plan.OwnMebibytes << 20];
+        Array.Fill(ownData, (byte)1);
         using var host = program.CreateServer();
         await host.StartAsync();
         LineProtocol.Send(LineProtocol.Ready, "");
         await host.WaitForShutdownAsync();
+        GC.KeepAlive(ownData);
     }
 
     private static async Task CallAsync(IOutageProgram program, HostPlan plan)

@@ -13,6 +13,9 @@ internal sealed class ScriptRunner(IOutageCalls calls, HostPlan plan)
         CallerScript.WriteByName => [await WriteByNameAsync()],
         CallerScript.ConnectClients => await _storm.ConnectAsync(),
         CallerScript.ReconnectClients => await _storm.ReconnectAsync(),
+        CallerScript.OpenStreams => await new Subscriptions(calls).OpenAtOnceAsync(10_000),
+        CallerScript.GrowStreams => await new Subscriptions(calls).GrowAsync(),
+        CallerScript.CrowdServer => await new Subscriptions(calls).OpenAtOnceAsync(2000),
         _ => await new Subscriptions(calls).RunAsync(),
     };
 

@@ -39,6 +39,9 @@ internal sealed class ScriptedRun(Outage outage, OutageSystem system, string? lo
             Disturbance.FreezeCaller => await FreezeCallerAsync(cancellationToken),
             Disturbance.Restart => await RestartAsync(cancellationToken),
             Disturbance.LoseQuery => await LoseQueryAsync(cancellationToken),
+            Disturbance.OpenStreams => await RunAsync(CallerScript.OpenStreams, cancellationToken),
+            Disturbance.GrowStreams => await RunAsync(CallerScript.GrowStreams, cancellationToken),
+            Disturbance.CrowdServer => await CrowdServerAsync(cancellationToken),
             _ => await RunAsync(CallerScript.Subscribe, cancellationToken),
         };
         return OutageRow.Create(outage, system, calls, _deployment.TakeBegun(), linkReturned: null, cutOff: [0]) with
@@ -89,6 +92,14 @@ internal sealed class ScriptedRun(Outage outage, OutageSystem system, string? lo
         var usage = FormattableString.Invariant($"The server used {processors:0.000} processors.");
         _remark = $"{DescribeStorm(clients)} {usage}";
         return clients;
+    }
+
+    private async Task<OutageCall[]> CrowdServerAsync(CancellationToken cancellationToken)
+    {
+        var calls = await RunAsync(CallerScript.CrowdServer, cancellationToken);
+        using var server = Process.GetProcessById(_deployment.Servers[0].Process.Id);
+        _remark = $"The server's peak was {server.PeakWorkingSet64 >> 20} MiB.";
+        return calls;
     }
 
     private async Task<OutageCall[]> LoseQueryAsync(CancellationToken cancellationToken)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RpcNet.CallBenchmarks.Outages;
 
-/// <summary>Keeps many streams open on one channel, and then opens further streams and makes large writes.</summary>
+/// <summary>Keeps many streams open on one channel, and makes large writes beside them.</summary>
 /// <remarks>A stream fails if its first item doesn't come within a call's deadline, or if it ends too early.</remarks>
 internal sealed class Subscriptions(IOutageCalls calls)
 {
@@ -12,6 +12,13 @@ internal sealed class Subscriptions(IOutageCalls calls)
     private const int FurtherStreams = 10;
     private const int Writes = 10;
     private const int WriteBytes = 100_000;
+
+    // 1,500 streams in 3 s.
+    private const int GrowthSteps = 60;
+    private const int StreamsPerStep = 25;
+
+    private static readonly TimeSpan GrowthStep = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ShortDeadline = TimeSpan.FromSeconds(1);
 
     // The streams that can open have opened by then. The further calls don't wait for the others.
     private static readonly TimeSpan OpenTime = TimeSpan.FromSeconds(10);
@@ -28,13 +35,43 @@ internal sealed class Subscriptions(IOutageCalls calls)
         await Task.WhenAny(opened, Task.Delay(OpenTime));
 
         var furtherOpened = OpenAsync(FurtherStreams, end.Token);
-        var writes = await Task.WhenAll(Enumerable.Range(0, Writes).Select(_ => WriteAsync()));
+        var writes = await Task.WhenAll(Enumerable.Range(0, Writes).Select(_ => WriteAsync(OutageLoad.Deadline)));
         await Task.WhenAll(opened, furtherOpened);
         await end.CancelAsync();
         return [.. writes, .. await Task.WhenAll(_streams)];
     }
 
-    private Task<OutageCall> WriteAsync()
+    /// <summary>The time until all streams have their first item counts as one read.</summary>
+    public async Task<OutageCall[]> OpenAtOnceAsync(int count)
+    {
+        using var end = new CancellationTokenSource();
+        var start = Stopwatch.GetTimestamp();
+        await OpenAsync(count, end.Token);
+        var opening = new OutageCall(CallKind.Read, start, Stopwatch.GetTimestamp(), Server: 0, Failure: null);
+        await end.CancelAsync();
+        return [opening, .. await Task.WhenAll(_streams)];
+    }
+
+    /// <summary>Each step opens some streams and begins one write.</summary>
+    public async Task<OutageCall[]> GrowAsync()
+    {
+        using var end = new CancellationTokenSource();
+        using var steps = new PeriodicTimer(GrowthStep);
+        List<Task> opening = [];
+        List<Task<OutageCall>> writing = [];
+        while (writing.Count < GrowthSteps && await steps.WaitForNextTickAsync())
+        {
+            opening.Add(OpenAsync(StreamsPerStep, end.Token));
+            writing.Add(WriteAsync(ShortDeadline));
+        }
+
+        var writes = await Task.WhenAll(writing);
+        await Task.WhenAll(opening);
+        await end.CancelAsync();
+        return [.. writes, .. await Task.WhenAll(_streams)];
+    }
+
+    private Task<OutageCall> WriteAsync(TimeSpan deadline)
     {
         // Random bytes keep their size if a system compresses them.
         var payload = new byte[WriteBytes];
@@ -42,7 +79,7 @@ internal sealed class Subscriptions(IOutageCalls calls)
         return OutageCall.MakeAsync(
             CallKind.Write,
             Stopwatch.GetTimestamp(),
-            () => calls.UploadAsync(OutageCall.NextId(), payload, OutageLoad.Deadline));
+            () => calls.UploadAsync(OutageCall.NextId(), payload, deadline));
     }
 
     /// <summary>Starts streams, and returns when each has its first item or has failed.</summary>

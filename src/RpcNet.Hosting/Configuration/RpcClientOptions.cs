@@ -31,7 +31,7 @@ public sealed class RpcClientOptions
     /// <value>A DNS name or IP address; null (the default) uses the host name in the target.</value>
     public string? TargetHost { get; set; }
 
-    /// <summary>The number of connections to each server. Calls are spread over them.</summary>
+    /// <summary>The number of connections to each server. Calls are spread over them. Many streams get further connections.</summary>
     /// <value>1 … 64; default 1.</value>
     [AllowedRange(1, 64)]
     public int Connections { get; set; } = 1;

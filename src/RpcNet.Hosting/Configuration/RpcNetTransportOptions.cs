@@ -47,8 +47,7 @@ public sealed class RpcNetTransportOptions
 
     /// <summary>
     /// Calls avoid a server that is silent for this long. Connections send a packet at two fifths of this interval, but at
-    /// least every 30 s. With the default, a connection without calls sends one only about every 10 s.
-    /// A server uses its clients' value, up to its own or 20 s, whichever is longer.
+    /// least every 30 s. A server uses its clients' value, up to its own or 20 s, whichever is longer.
     /// </summary>
     /// <value>100 ms … 1 h; default 2.5 s.</value>
     [AllowedRange("00:00:00.1", "01:00:00")]
