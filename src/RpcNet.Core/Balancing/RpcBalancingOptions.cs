@@ -23,7 +23,7 @@ public sealed class RpcBalancingOptions
     /// The most calls in flight at one server. Lower it for servers that do heavy work and shouldn't queue calls.
     /// <see cref="WaitWhenFull"/> says what further calls do.
     /// </summary>
-    /// <value>1 … 1,000,000; default 1,024, as many as a connection admits.</value>
+    /// <value>1 … 1,000,000; default 1,024, which applies only if WaitWhenFull is false.</value>
     [AllowedRange(1, 1_000_000)]
     public int MaxCallsPerServer { get; set; } = DefaultMaxCalls;
 

@@ -28,7 +28,7 @@ public sealed class OwnerTests
     [InlineData(@"Server(Lanes?|\w*Call|Control)|InboundStreams|Connection(Parts|Caller|Errors|Gate|Memory)", "ServerConnection|RpcServer")]
     [InlineData("CallAdmission|SlotGate|OverloadGate", "Dispatcher")]
     [InlineData(@"\w+Attempt|RequestWriter|ResponseReader|LaneCalls|LargeResponses|StreamCalls", "ClientConnection")]
-    [InlineData("ClientLanes|LaneRoom|UnarySender|YieldingCalls|ConnectionStatus|DrainWatch", "ClientConnection")]
+    [InlineData("ClientLanes|LaneRoom|UnarySender|ConnectionStatus|DrainWatch", "ClientConnection")]
     [InlineData("SlotWait|CallTracker", "AttemptLoop")]
     [InlineData("DirectSender", "Subchannel")]
     [InlineData(@"TcpStreams?|Tcp\w+Side|FrameSender|FrameReceiver|StreamTable|TcpLiveness", "TcpConnection")]
