@@ -40,7 +40,8 @@ internal sealed record OutageSystem(string Name, string Engine, Func<HostPlan, I
         if (HasAgent)
         {
             var concernsAgents = outage.Disturbance
-                is Disturbance.ReplaceReplica or Disturbance.ChangeRoute or Disturbance.FreezeCaller or Disturbance.Subscribe;
+                is Disturbance.ReplaceReplica or Disturbance.ChangeRoute or Disturbance.FreezeCaller or Disturbance.Subscribe
+                or Disturbance.OpenStreams or Disturbance.GrowStreams;
             return concernsAgents ? outage with { Servers = 1 } : null;
         }
 
