@@ -5,6 +5,7 @@ using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
 using RpcNet.Diagnostics;
 using RpcNet.Serialization;
+using RpcNet.Threading;
 
 namespace RpcNet.Cluster.Topics;
 
@@ -22,8 +23,9 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     private readonly LogLimiter _nullMemberLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly LogLimiter _gapLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly KeyValuePair<string, object?>[] _tags = [MembershipMetrics.TagOf(links.Node), new("rpcnet.topic", name)];
-    private readonly List<TopicInbox> _inboxes = [];
     private readonly Lock _lock = new();
+    private TopicSubscribers? _subscribers;
+    private Task _following = Task.CompletedTask;
 
     public ValueTask PublishAsync(T message, CancellationToken cancellationToken = default)
     {
@@ -48,10 +50,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
                 throw new ObjectDisposedException(null, $"This member has left the cluster, so it can't publish on the topic {name}.");
             }
 
-            foreach (var inbox in _inboxes)
-            {
-                inbox.Add(links.Node.Local.Id, payload);
-            }
+            _subscribers?.Add(links.Node.Local.Id, payload, age: TimeSpan.Zero);
         }
 
         if (nullMember is not null && _nullMemberLog.ShouldLog(out var suppressed))
@@ -66,15 +65,11 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     public async IAsyncEnumerable<TopicItem<T>> SubscribeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var inbox = new TopicInbox(LogGap);
-        var end = links.Node.Watchdog.EndOf(cancellationToken);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.Ended, end);
-        lock (_lock)
-        {
-            _inboxes.Add(inbox);
-        }
+        var (subscribers, following) = Join(inbox);
 
-        var subscription = new TopicSubscription(links, server.Names[name], inbox, _logger);
-        var following = Task.Run(() => subscription.RunAsync(stop.Token), CancellationToken.None);
+        // A subscriber that is busy or has stopped reading must not keep the subscription open.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, links.Node.Watchdog.EndOf(cancellationToken));
+        using var leaving = stop.Token.Register(() => subscribers.Leave(inbox));
         try
         {
             while (await inbox.ReadAsync(cancellationToken).ConfigureAwait(false) is { } delivery)
@@ -88,13 +83,29 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
         }
         finally
         {
-            lock (_lock)
+            subscribers.Leave(inbox);
+            if (subscribers.Closed.IsCancellationRequested)
             {
-                _inboxes.Remove(inbox);
+                await following.ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Adds a subscriber to the running subscription, or starts one.</summary>
+    private (TopicSubscribers Subscribers, Task Following) Join(TopicInbox inbox)
+    {
+        lock (_lock)
+        {
+            if (_subscribers is not null && _subscribers.TryJoin(inbox))
+            {
+                return (_subscribers, _following);
             }
 
-            await stop.CancelAsync().ConfigureAwait(false);
-            await following.ConfigureAwait(false);
+            _subscribers = new TopicSubscribers(links.Time, LogGap);
+            _subscribers.TryJoin(inbox);
+            var subscription = new TopicSubscription(links, server.Names[name], _subscribers, _logger);
+            _following = BackgroundTasks.RunDetached(() => subscription.RunAsync(server.Ended));
+            return (_subscribers, _following);
         }
     }
 

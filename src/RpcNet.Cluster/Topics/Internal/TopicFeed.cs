@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Cluster.Links;
@@ -7,7 +6,7 @@ using RpcNet.Cluster.Swim;
 
 namespace RpcNet.Cluster.Topics;
 
-/// <summary>Brings one other member's messages to one subscriber, and decides when some may have been lost.</summary>
+/// <summary>Brings one other member's messages to this member's subscribers, and decides when some may have been lost.</summary>
 /// <remarks>
 /// A link that ends cleanly has brought everything. Any other end is a gap, and so is the next link: in between, the subscriber may have read old
 /// data again, and a third member may have published and gone.
@@ -15,9 +14,9 @@ namespace RpcNet.Cluster.Topics;
 /// <param name="links">The node's links.</param>
 /// <param name="topic">The topic's name.</param>
 /// <param name="subscribed">The timestamp of the subscription.</param>
-/// <param name="inbox">Gets messages and gaps.</param>
+/// <param name="subscribers">Get messages and gaps.</param>
 /// <param name="logger">Where to log.</param>
-internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscribed, TopicInbox inbox, ILogger logger)
+internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscribed, TopicSubscribers subscribers, ILogger logger)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(2);
@@ -91,7 +90,7 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
             var uptime = greeting is null ? null : await StartAsync(member, link, greeting, timeout.Token).ConfigureAwait(false);
             if (WasApart || (uptime > links.Node.MeetingTime && Age > links.Node.MeetingTime))
             {
-                inbox.AddGap(member.Name, "this member was out of touch with it");
+                subscribers.AddGap(member.Name, "this member was out of touch with it");
             }
 
             (_isLinked, WasApart) = (uptime is not null, false);
@@ -156,31 +155,34 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
         {
             writer.Write(_last);
             writer.Write(since.Ticks);
+
+            // Asks for the ages of messages, which keep old ones from a subscriber that joins later. A member of 0.6 ignores this.
+            writer.Write(true);
         }
     }
 
     private void Deliver(ClusterMember member, byte[] frame)
     {
-        if (!BinaryPrimitives.TryReadInt64LittleEndian(frame, out var number) || number == TopicLog.Gap)
+        if (TopicFrame.Read(frame) is not { } message)
         {
-            inbox.AddGap(member.Name, "it publishes faster than this member receives");
+            subscribers.AddGap(member.Name, "it publishes faster than this member receives");
             return;
         }
 
-        _last = number;
+        _last = message.Number;
         if (_hasOtherType)
         {
             // It may be the subscriber's type after a move to another namespace, so the subscriber must learn of the loss.
-            inbox.AddGap(member.Name, "its messages have another type with the same name");
+            subscribers.AddGap(member.Name, "its messages have another type with the same name");
             return;
         }
 
-        inbox.Add(member.Id, frame.AsMemory(sizeof(long)));
+        subscribers.Add(member.Id, message.Payload, message.Age);
     }
 
     private void Lose(ClusterMember member, string reason)
     {
         (_isLinked, WasApart) = (false, true);
-        inbox.AddGap(member.Name, reason);
+        subscribers.AddGap(member.Name, reason);
     }
 }

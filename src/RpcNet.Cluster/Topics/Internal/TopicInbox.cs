@@ -2,7 +2,7 @@ namespace RpcNet.Cluster.Topics;
 
 /// <summary>What a subscriber hasn't read yet. When it's full, a gap replaces the oldest messages.</summary>
 /// <remarks>Any thread may add. There's one reader.</remarks>
-/// <param name="logGap">Gets the member and the reason of each gap.</param>
+/// <param name="logGap">Gets the member and the reason when the inbox has overflowed.</param>
 internal sealed class TopicInbox(Action<string, string> logGap)
 {
     private readonly Queue<Delivery> _queue = new();
@@ -15,11 +15,7 @@ internal sealed class TopicInbox(Action<string, string> logGap)
 
     public void Add(NodeId sender, ReadOnlyMemory<byte> payload) => Add(new Delivery(sender, payload));
 
-    public void AddGap(string member, string reason)
-    {
-        logGap(member, reason);
-        Add(default);
-    }
+    public void AddGap() => Add(default);
 
     public void Complete()
     {

@@ -1,12 +1,10 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using RpcNet.Cluster.Links;
 
 namespace RpcNet.Cluster.Topics;
 
 /// <summary>
-/// The last messages that this member has published on a topic. Each subscriber has its own position in it, so a slow one holds up nobody and
-/// takes no more memory.
+/// The last messages that this member has published on a topic. Each subscribing member has its own position in it, so a slow one
+/// holds up nobody and takes no more memory.
 /// </summary>
 /// <remarks>All members may be called concurrently. Messages are numbered from 1.</remarks>
 internal sealed class TopicLog
@@ -16,9 +14,6 @@ internal sealed class TopicLog
 
     /// <summary>What a message takes in a buffer besides its own bytes.</summary>
     public const int OverheadBytes = 64;
-
-    /// <summary>The number in a frame that stands for lost messages.</summary>
-    public const long Gap = 0;
 
     private const int BatchBytes = 64 * 1024;
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
@@ -87,35 +82,30 @@ internal sealed class TopicLog
     }
 
     /// <summary>Writes the frames from a position on, up to a batch, and advances the position.</summary>
+    /// <param name="position">The number of the next message.</param>
+    /// <param name="now">The log's time; null for frames without an age.</param>
+    /// <param name="frames">Gets the frames.</param>
     /// <returns>What to wait for before the next call; null after the last message.</returns>
-    public Task? Read(ref long position, ArrayBufferWriter<byte> frames)
+    public Task? Read(ref long position, TimeSpan? now, ArrayBufferWriter<byte> frames)
     {
         lock (_lock)
         {
             if (position < _first)
             {
-                Write(frames, Gap, []);
+                TopicFrame.WriteGap(frames);
                 position = _first;
             }
 
             for (; position < Next && frames.WrittenCount < BatchBytes; position++)
             {
-                Write(frames, position, _entries[_head + (int)(position - _first)].Payload);
+                var (at, payload) = _entries[_head + (int)(position - _first)];
+                TopicFrame.Write(frames, position, now - at, payload);
             }
 
             return position < Next ? Task.CompletedTask
                 : _isComplete ? null
                 : (_grown ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
-    }
-
-    private static void Write(ArrayBufferWriter<byte> frames, long number, ReadOnlySpan<byte> payload)
-    {
-        var header = frames.GetSpan(Link.HeaderBytes + sizeof(long));
-        BinaryPrimitives.WriteInt32LittleEndian(header, sizeof(long) + payload.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(header[Link.HeaderBytes..], number);
-        frames.Advance(Link.HeaderBytes + sizeof(long));
-        frames.Write(payload);
     }
 
     private void Wake()

@@ -124,6 +124,7 @@ internal sealed class TopicServer
         await link.WriteFieldsAsync(writer => WriteGreeting(writer, name), isLast: false, cancellationToken).ConfigureAwait(false);
         using var start = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
         var (last, since) = (start.ReadInt64(), TimeSpan.FromTicks(start.ReadInt64()));
+        var wantsAges = Link.HasMore(start) && start.ReadBoolean();
         var position = last > 0 ? last + 1 : log.Find(since);
 
         // The subscriber sends nothing more. It ends its side when it has read the end, or has gone.
@@ -134,7 +135,7 @@ internal sealed class TopicServer
             while (!ended.IsCompleted)
             {
                 frames.ResetWrittenCount();
-                var more = log.Read(ref position, frames);
+                var more = log.Read(ref position, wantsAges ? Now : null, frames);
                 await link.WriteAsync(frames.WrittenMemory, cancellationToken).ConfigureAwait(false);
                 if (more is null)
                 {

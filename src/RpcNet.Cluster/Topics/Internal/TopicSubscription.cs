@@ -5,7 +5,7 @@ using RpcNet.Cluster.Membership;
 namespace RpcNet.Cluster.Topics;
 
 /// <summary>Keeps a <see cref="TopicFeed"/> running for each other member, and for those that have failed: one that the cluster keeps out for a while may still publish.</summary>
-internal sealed class TopicSubscription(MemberLinks links, TopicName topic, TopicInbox inbox, ILogger logger)
+internal sealed class TopicSubscription(MemberLinks links, TopicName topic, TopicSubscribers subscribers, ILogger logger)
 {
     /// <summary>How many failed members' positions are kept for their return.</summary>
     private const int MaxFailed = 1024;
@@ -17,10 +17,12 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
     private readonly OrderedDictionary<NodeId, bool> _failed = [];
     private bool _knowsOlder;
 
-    /// <summary>Runs until the token is cancelled or the node is disposed, and then completes the inbox.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Runs until the last subscriber has left, the token is cancelled or the node is disposed.</summary>
+    public async Task RunAsync(CancellationToken ended)
     {
-        links.Node.MayHaveOverlooked += inbox.AddGap;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended, subscribers.Closed);
+        var cancellationToken = stop.Token;
+        links.Node.MayHaveOverlooked += subscribers.AddGap;
         try
         {
             await foreach (var change in links.Node.SubscribeWithFailedAsync(cancellationToken).ConfigureAwait(false))
@@ -30,13 +32,13 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The subscriber has gone.
+            // The subscribers have gone, or this member leaves.
         }
         finally
         {
-            links.Node.MayHaveOverlooked -= inbox.AddGap;
+            links.Node.MayHaveOverlooked -= subscribers.AddGap;
             await EndAllAsync().ConfigureAwait(false);
-            inbox.Complete();
+            subscribers.Complete();
         }
     }
 
@@ -79,7 +81,7 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         var knewOlder = Interlocked.Exchange(ref _knowsOlder, true);
         if (isLate && !knewOlder)
         {
-            inbox.AddGap("any member", "this member has only just joined the cluster");
+            subscribers.AddGap("any member", "this member has only just joined the cluster");
         }
     }
 
@@ -91,7 +93,7 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
     {
         var hasFailed = member.State == MemberState.Failed;
         var wasMissed = hasFailed && !IsFollowed(member);
-        var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger);
+        var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, subscribers, logger);
         feed.WasApart |= wasMissed;
         if (member.IsLocal)
         {
