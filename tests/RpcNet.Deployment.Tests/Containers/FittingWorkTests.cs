@@ -41,11 +41,21 @@ public sealed class FittingWorkTests
 
     public static TheoryData<string> Names { get; } = new(Programs.Keys);
 
-    public static TheoryData<int> Seeds { get; } = new(TestRun.Seeds(fast: 1, slow: 24));
+    public static MatrixTheoryData<int, bool> Seeds { get; } = new(TestRun.Seeds(fast: 1, slow: 24), [false, true]);
 
     [Fact]
     [Tier(Tier.CI)]
     public Task Client_WithABurstOfLargeRequests_FailsNoCall() => Program_ThatFits_FailsNoCall("burst of large requests");
+
+    [Fact]
+    [Tier(Tier.CI)]
+    public async Task Server_WithServerGCAndACache_KeepsItsBudget_AndFailsNoCall()
+    {
+        var result = await RunAsync(new Workload(512, new Load("put", 40, MiB)) { CacheMiB = 200, HasServerGC = true, StallSeconds = 1 });
+
+        AssertOutcomes(result, "ok");
+        Assert.Equal(252, result.Server!.LimitMiB);
+    }
 
     [Theory]
     [Tier(Tier.Nightly)]
@@ -55,9 +65,9 @@ public sealed class FittingWorkTests
     [Theory]
     [Tier(Tier.Nightly)]
     [MemberData(nameof(Seeds))]
-    public async Task Workload_WithTheBudget_IsNoWorseThanWithout(int seed)
+    public async Task Workload_WithTheBudget_IsNoWorseThanWithout(int seed, bool hasServerGC)
     {
-        var workload = Draw(new Random(seed));
+        var workload = Draw(new Random(seed)) with { HasServerGC = hasServerGC };
 
         var without = await RunAsync(workload with { HasBudget = false });
         var with = await RunAsync(workload);

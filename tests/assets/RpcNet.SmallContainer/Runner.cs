@@ -82,6 +82,7 @@ internal sealed class Runner(Workload workload, string port, string webPort) : I
             var bytes = (long)workload.ContainerMiB << 20;
             start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{bytes / 4 * 3:X}";
             start.Environment["DOTNET_GCTotalPhysicalMemory"] = $"0x{bytes:X}";
+            start.Environment["DOTNET_gcServer"] = workload.HasServerGC ? "1" : "0";
         }
 
         if (!workload.HasBudget)

@@ -9,6 +9,9 @@ public sealed record Workload(int ContainerMiB, params Load[] Loads)
     /// <summary>The server's own data.</summary>
     public int CacheMiB { get; init; }
 
+    /// <summary>Whether the processes in containers use server GC, as web projects do by default.</summary>
+    public bool HasServerGC { get; init; }
+
     public bool HasBudget { get; init; } = true;
 
     /// <summary>From this second on, all receivers stand still for <see cref="StallSeconds"/>.</summary>
