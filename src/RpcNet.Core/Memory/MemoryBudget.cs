@@ -10,21 +10,17 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <summary>An owner with this much is light at every level. An idle connection costs about as much.</summary>
     private const int AlwaysLightBytes = 64 << 10;
 
-    /// <summary>Measuring the heap takes a lock, so only one of this many additions does it.</summary>
-    private const int AdditionsPerCheck = 32;
-
     private long _used;
     private long _native;
     private long _windows;
-    private int _additions;
 
     /// <summary>The budget of everything that has no other one.</summary>
     public static MemoryBudget Process { get; } = Create(stated: null);
 
-    public long Limit => stated ?? Fit(heap.Bytes);
+    public long Limit => stated ?? DefaultLimit;
 
-    /// <summary>The budget of a process that has no data of its own.</summary>
-    public long LargestLimit => stated ?? Fit(heap.LargestBytes);
+    /// <summary>The budget while the heap isn't nearly full.</summary>
+    public long LargestLimit => stated ?? FixedLimit;
 
     public long Used => Volatile.Read(ref _used);
 
@@ -37,14 +33,16 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <inheritdoc cref="HeapRoom.ShareInUse"/>
     public double ShareOfHeapInUse => heap.ShareInUse;
 
-    private long ManagedBytes => Used - Volatile.Read(ref _native);
+    /// <summary>Running calls and light callers need the last quarter.</summary>
+    private long FixedLimit => heap.Bytes / 4 * 3;
+
+    /// <summary>A fixed limit alone can't protect a process whose own data takes much of the heap.</summary>
+    private long DefaultLimit => Used >= heap.GuaranteedBytes && heap.IsNearlyFull() ? heap.GuaranteedBytes : FixedLimit;
 
     public static MemoryBudget Create(long? stated)
     {
         var heap = new HeapRoom(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, static () => GC.GetTotalMemory(forceFullCollection: false));
-        var budget = new MemoryBudget(stated, heap);
-        CollectionWatch.Start(budget);
-        return budget;
+        return new MemoryBudget(stated, heap);
     }
 
     public void Add(long bytes, bool isNative = false)
@@ -54,18 +52,9 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
         {
             Interlocked.Add(ref _native, bytes);
         }
-
-        if (bytes > 0 && Interlocked.Increment(ref _additions) % AdditionsPerCheck == 0)
-        {
-            heap.CollectIfFull(ManagedBytes, IsTight);
-        }
     }
 
     public void AddWindows(long bytes) => Interlocked.Add(ref _windows, bytes);
-
-    /// <summary>Fits the budget into what the rest of the process leaves of the heap.</summary>
-    /// <param name="liveBytes">What has survived a full collection just now.</param>
-    public void OnCollected(long liveBytes, bool isExact) => heap.OnCollected(liveBytes, ManagedBytes, isExact);
 
     /// <summary>The second level: whether owners that aren't light must take no more.</summary>
     /// <param name="own">What one call holds. It doesn't count, so that a message of any size can pass alone.</param>
@@ -75,7 +64,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <inheritdoc cref="IsFull"/>
     /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
     public bool IsExhausted(long own = 0) =>
-        Used - own >= Math.Max(Limit, Fit(heap.Bytes)) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
+        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 
     /// <summary>Whether an owner holds so little that no level applies to it.</summary>
     /// <remarks>
@@ -83,7 +72,4 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// the dynamic threshold of Choudhury and Hahne (1998).
     /// </remarks>
     public bool IsLight(long bytes) => bytes <= AlwaysLightBytes || bytes <= ((Limit / 4 * 5) - Used) / 8;
-
-    /// <summary>Running calls and light callers need the last quarter.</summary>
-    private static long Fit(long room) => room / 4 * 3;
 }

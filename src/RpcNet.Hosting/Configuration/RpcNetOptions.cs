@@ -40,7 +40,7 @@ public sealed class RpcNetOptions
     /// The memory that RpcNet can hold for calls, in all servers and clients of this host together. At it, the new calls of callers that
     /// hold much are refused, and their clients send them again later.
     /// </summary>
-    /// <value>4,194,304 … 1,099,511,627,776; default: follows the memory that the application leaves free.</value>
+    /// <value>4,194,304 … 1,099,511,627,776; default: up to two thirds of the heap's limit.</value>
     [AllowedRange(4L << 20, 1L << 40)]
     public long? MemoryBudgetBytes { get; set; }
 

@@ -69,7 +69,9 @@ public sealed class MemoryGateTests
     }
 
     [Theory]
-    [InlineData(97, 190, false)]
+    [InlineData(57, 190, false)]
+    [InlineData(58, 190, true)]
+    [InlineData(97, 150, false)]
     [InlineData(500, 119, false)]
     [InlineData(98, 120, true)]
     public void RunningCall_FailsOnlyIfTheCountAndTheHeapAgree(int counted, int heap, bool fails)
@@ -97,43 +99,24 @@ public sealed class MemoryGateTests
     }
 
     [Theory]
-    [InlineData(192, 0, 81)]
-    [InlineData(192, 96, 36)]
-    [InlineData(384, 0, 252)]
-    [InlineData(384, 200, 102)]
-    [InlineData(384, 320, 24)]
-    [InlineData(768, 0, 504)]
-    [InlineData(384, 900, 9)]
-    public void DefaultBudget_FollowsWhatTheApplicationLeaves(int heap, int cache, int limit)
+    [InlineData(192, 0, 30, 81)]
+    [InlineData(384, 0, 30, 252)]
+    [InlineData(768, 0, 30, 504)]
+    [InlineData(384, 335, 100, 252)]
+    [InlineData(384, 336, 47, 252)]
+    [InlineData(384, 336, 48, 48)]
+    [InlineData(192, 155, 30, 81)]
+    [InlineData(192, 156, 30, 24)]
+    public void DefaultBudget_IsFixed_UnlessCallsHoldMuchOfANearlyFullHeap(int heapLimit, int heapSize, int counted, int limit)
     {
-        var budget = new MemoryBudget(stated: null, new HeapRoom((long)heap * MiB, static () => 0));
-        var largest = budget.Limit;
-        budget.Add(5 * MiB);
-        budget.Add(7 * MiB, isNative: true);
+        _heap = (long)heapSize * MiB;
+        var budget = new MemoryBudget(stated: null, new HeapRoom((long)heapLimit * MiB, () => _heap));
 
-        budget.OnCollected((cache + 5L) * MiB, isExact: false);
-        Assert.Equal(largest, budget.Limit);
-        budget.OnCollected((cache + 5L) * MiB, isExact: false);
+        budget.Add(counted * MiB);
         Assert.Equal(limit * MiB, budget.Limit);
-        budget.OnCollected(5 * MiB, isExact: false);
-        Assert.Equal(largest, budget.Limit);
-        budget.OnCollected((cache + 5L) * MiB, isExact: true);
-        Assert.Equal(limit * MiB, budget.Limit);
-    }
 
-    [Fact]
-    public async Task DefaultBudget_AfterFullCollections_HasSeenTheLiveData()
-    {
-        var budget = MemoryBudget.Create(stated: null);
-        var cache = new byte[8 * MiB];
-
-        await Eventually.True(() =>
-        {
-            GC.Collect();
-            return budget.Limit <= budget.LargestLimit - (3 * MiB);
-        });
-
-        GC.KeepAlive(cache);
+        _heap = 0;
+        Assert.Equal(budget.LargestLimit, budget.Limit);
     }
 
     [Fact]
