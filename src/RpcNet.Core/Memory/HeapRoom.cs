@@ -18,9 +18,6 @@ internal sealed class HeapRoom(long limit, Func<long> measure)
     /// <summary>What calls can use even if the heap is nearly full.</summary>
     public long GuaranteedBytes { get; } = limit / 8;
 
-    /// <summary>The size of the heap, with its garbage and the application's data. From 1 on, it uses the reserve.</summary>
-    public double ShareInUse => (double)measure() / Bytes;
-
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 
     public bool IsNearlyFull() => measure() >= limit - Math.Max(limit / 8, SmallestMargin);

@@ -30,9 +30,6 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <summary>The first level: whether buffers should take no more than they need for their speed.</summary>
     public bool IsTight => Used >= Limit / 2;
 
-    /// <inheritdoc cref="HeapRoom.ShareInUse"/>
-    public double ShareOfHeapInUse => heap.ShareInUse;
-
     /// <summary>Running calls and light callers need the last quarter.</summary>
     private long FixedLimit => heap.Bytes / 4 * 3;
 
