@@ -4,8 +4,16 @@ namespace RpcNet.Messages;
 /// <remarks>The size of a message says little about that: one byte can stand for an object with many members and initializers.</remarks>
 internal readonly ref struct AllocationLimit
 {
+    /// <summary>How many small items a loop may create between two checks. A check takes longer than reading a number.</summary>
+    public const int ItemsPerCheck = 256;
+
     /// <summary>The ceiling once a check has failed, so that all later ones fail too.</summary>
     private const long Passed = -1;
+
+    private const int ObjectFactor = 16;
+
+    /// <summary>The first use of a type also creates its converters.</summary>
+    private const int MinObjectBytes = 16 << 20;
 
     /// <summary>0 without a limit.</summary>
     [ThreadStatic]
@@ -20,6 +28,9 @@ internal readonly ref struct AllocationLimit
     }
 
     public static bool IsSet => _ceiling != 0;
+
+    /// <summary>The limit for the objects of one message, which is the same for every door and side.</summary>
+    public static long GetMaxBytes(int maxMessageBytes) => Math.Max(ObjectFactor * (long)maxMessageBytes, MinObjectBytes);
 
     /// <param name="planned">The bytes that the caller is about to allocate.</param>
     /// <exception cref="ExpansionException">The thread allocates more than its limit.</exception>

@@ -20,7 +20,7 @@ internal sealed class AttributedTypeConverters : IMessagePackConverterFactory, I
     {
         public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
         {
-            var buffer = new ArrayBufferWriter<byte>();
+            var buffer = new LimitedBuffer();
             serializer.Serialize(buffer, value);
             writer.WriteRaw(buffer.WrittenSpan);
         }

@@ -22,7 +22,7 @@ internal sealed class CodecConverter<T> : MessagePackConverter<T>
 
     public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        var buffer = new LimitedBuffer();
         var inner = new MessageWriter(buffer);
         _codec.Write(ref inner, value!);
         inner.Flush();
@@ -31,7 +31,8 @@ internal sealed class CodecConverter<T> : MessagePackConverter<T>
 
     public override T? Read(ref MessagePackReader reader, SerializationContext context)
     {
-        var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray()) { IsLimited = AllocationLimit.IsSet };
+        var raw = reader.ReadRaw(context).MsgPack;
+        var inner = new MessageReader(raw.IsSingleSegment ? raw.First : raw.ToArray()) { IsLimited = AllocationLimit.IsSet };
         return _codec.Read(ref inner);
     }
 

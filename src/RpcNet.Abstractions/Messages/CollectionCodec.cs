@@ -8,7 +8,7 @@ namespace RpcNet.Messages;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class CollectionCodec<T, TItem> : MessageCodec<T>
 {
-    /// <summary>Room for more items is allocated only as they're read.</summary>
+    /// <summary>Without an <see cref="AllocationLimit"/>, room for more items is allocated only as they're read.</summary>
     private protected const int MaxPreallocation = 4096;
 
     private readonly bool _isMap;
@@ -100,13 +100,16 @@ public abstract class CollectionCodec<T, TItem> : MessageCodec<T>
     private protected MessageItems<TItem> ReadItems(ref MessageReader reader, int count)
     {
         reader.Enter();
-        var (codec, items) = (Item, new MessageItems<TItem>(Math.Min(count, MaxPreallocation)));
+
+        // The garbage of a growing buffer would count toward the limit.
+        var capacity = reader.IsLimited ? count : Math.Min(count, MaxPreallocation);
+        var (codec, items) = (Item, new MessageItems<TItem>(capacity));
         try
         {
             while (items.Count < count)
             {
                 items.Add(codec.Read(ref reader));
-                reader.CheckAllocations();
+                reader.CheckAllocationsAfter(items.Count);
             }
         }
         catch (Exception) when (reader.Path.AddIndex(items.Count))

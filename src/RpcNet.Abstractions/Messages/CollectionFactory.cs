@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using PolyType.Abstractions;
 
 namespace RpcNet.Messages;
@@ -12,9 +13,15 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
     Func<MessageItems<TItem>, TComparer?, T> create, TComparer? named)
     where TComparer : class
 {
+    /// <summary>A node of a balanced tree, without its item.</summary>
+    private const long NodeBytes = 40;
+
     /// <summary>These collections defend themselves against colliding strings, and are faster without a comparer.</summary>
     private readonly bool _needsComparer = typeof(TComparer) == typeof(IEqualityComparer<TKey>)
         && (typeof(TKey) != typeof(string) || typeof(T).Namespace == "System.Collections.Frozen");
+
+    /// <summary>The immutable collections are built in one step, and all but the array have a node for each item.</summary>
+    private readonly bool _hasNodes = typeof(T).Namespace == "System.Collections.Immutable" && !typeof(T).IsValueType;
 
     private TComparer? _keyed;
 
@@ -28,6 +35,11 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
         if (items.IsNull)
         {
             return default!;
+        }
+
+        if (_hasNodes)
+        {
+            AllocationLimit.Check(planned: items.Count * (NodeBytes + Unsafe.SizeOf<TItem>()));
         }
 
         var comparer = named ?? (ReferenceEquals(initialComparer, EqualityComparer<TKey>.Default) ? null : initialComparer as TComparer);
@@ -44,6 +56,15 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
         return value;
     }
 
-    public T Create(ReadOnlySpan<TItem> items, in CollectionConstructionOptions<TKey> options) =>
-        Create(new MessageItems<TItem>(items), options.EqualityComparer ?? (object?)options.Comparer);
+    public T Create(ReadOnlySpan<TItem> items, in CollectionConstructionOptions<TKey> options)
+    {
+        // The library's own buffer has counted for these items already.
+        MessageItems<TItem> copy;
+        using (new AllocationLimit.Exemption())
+        {
+            copy = new MessageItems<TItem>(items);
+        }
+
+        return Create(copy, options.EqualityComparer ?? (object?)options.Comparer);
+    }
 }

@@ -43,9 +43,9 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         }
 
         // System.Text.Json silently skips what it can't set, and only a trial shows what a converter does.
-        var text = JsonSerializer.SerializeToUtf8Bytes(value, Info);
+        var text = Format(value);
         var again = JsonSerializer.SerializeToUtf8Bytes(Parse(text), Info);
-        if (!text.AsSpan().SequenceEqual(again) && FindDifference(JsonElement.Parse(text), JsonElement.Parse(again)) is { } path)
+        if (!text.SequenceEqual(again) && FindDifference(JsonElement.Parse(text), JsonElement.Parse(again)) is { } path)
         {
             throw new NotSupportedException($"System.Text.Json doesn't read back what it writes for {typeof(T).Name}{path}. {Advice}");
         }
@@ -61,7 +61,7 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         }
 
         return reader.NextType == MessagePackType.Extension
-            ? Parse(KeyCheck.Prepare(JsonFormat.ReadText(ref reader)))
+            ? ParseReceived(KeyCheck.Prepare(JsonFormat.ReadText(ref reader)))
             : throw reader.Unexpected("JSON text, because the type has [RpcJson] here");
     }
 
@@ -124,6 +124,8 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
             .Where(static p => p.Below is not null).Select(static p => $".{p.Name}{p.Below}").FirstOrDefault("");
     }
 
+    private static T NotNull(T? value) => value ?? throw new InvalidDataException($"The JSON of a {typeof(T).Name} is read as null");
+
     private JsonTypeInfo<T> CreateInfo(MessageOptions ofContract)
     {
         var options = new JsonSerializerOptions(context?.Options ?? new())
@@ -138,6 +140,25 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
     }
 
-    private T Parse(ReadOnlySpan<byte> text) =>
-        JsonSerializer.Deserialize(text, Info) ?? throw new InvalidDataException($"The JSON of a {typeof(T).Name} is read as null");
+    private ReadOnlySpan<byte> Format(T value)
+    {
+        var text = new LimitedBuffer();
+        var options = new JsonWriterOptions { Encoder = Info.Options.Encoder, MaxDepth = MessagePath.MaxDepth, SkipValidation = true };
+        using var json = new Utf8JsonWriter(text, options);
+        JsonSerializer.Serialize(json, value, Info);
+        return text.WrittenSpan;
+    }
+
+    /// <summary>The check after each object misses what grows without objects, such as a list of nullable structs.</summary>
+    private T ParseReceived(ReadOnlySpan<byte> text)
+    {
+        if (text.Length <= Info.Options.DefaultBufferSize || !AllocationLimit.IsSet)
+        {
+            return Parse(text);
+        }
+
+        return NotNull(JsonSerializer.Deserialize(MeteredInput.CreateStream(text.ToArray()), Info));
+    }
+
+    private T Parse(ReadOnlySpan<byte> text) => NotNull(JsonSerializer.Deserialize(text, Info));
 }

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
 using Nerdbank.MessagePack;
 using PolyType;
 
@@ -27,7 +29,7 @@ internal sealed class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePac
 
     public override T Read(ref MessageReader reader)
     {
-        var inner = new MessagePackReader(reader.Rest);
+        var inner = new MessagePackReader(Meter(reader));
         var (chosen, context) = reader.IsLenient ? (Lenient, MessageLibrary.LenientContext) : (Converter, MessageLibrary.Context);
         var value = chosen.Read(ref inner, context with { MaxDepth = MessagePath.MaxDepth - reader.Depth });
         reader.Advance((int)inner.Consumed);
@@ -35,4 +37,37 @@ internal sealed class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePac
     }
 
     private protected override ITypeShape<T> CreateShape() => shape();
+
+    /// <summary>Returns the next value's bytes, so that reading them can be stopped. The reader is a copy.</summary>
+    private static ReadOnlySequence<byte> Meter(MessageReader reader)
+    {
+        var bytes = reader.Rest;
+        var mayBeLong = reader.IsLimited && bytes.Length > MeteredInput.PieceBytes;
+        if (!mayBeLong || reader.NextType is not (MessagePackType.Array or MessagePackType.Map))
+        {
+            reader.CheckAllocations();
+            return new(bytes);
+        }
+
+        if (typeof(T).IsVariableBoundArray)
+        {
+            AllocationLimit.Check(planned: MeasureGrid(reader));
+        }
+
+        // A message can have many such values, so each must divide only its own bytes.
+        reader.Skip();
+        return MeteredInput.CreateSequence(bytes[..^reader.Rest.Length]);
+    }
+
+    /// <summary>The library creates an array with several dimensions from the first header of each, before it reads an item.</summary>
+    private static long MeasureGrid(MessageReader reader)
+    {
+        double bytes = RuntimeHelpers.SizeOf(typeof(T).GetElementType()!.TypeHandle);
+        for (var rank = typeof(T).GetArrayRank(); rank > 0 && bytes > 0 && reader.NextType == MessagePackType.Array; rank--)
+        {
+            bytes *= reader.ReadHeader(isMap: false);
+        }
+
+        return uint.CreateSaturating(bytes);
+    }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using PolyType;
 using PolyType.Abstractions;
@@ -38,9 +39,15 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         }
 
         var count = reader.ReadHeader(isMap: false);
-        if (count > MaxPreallocation || !(_isArray || _isList))
+        var isLong = count > MaxPreallocation;
+        if ((isLong && !reader.IsLimited) || !(_isArray || _isList))
         {
             return _factory.Create(ReadItems(ref reader, count), null);
+        }
+
+        if (isLong)
+        {
+            AllocationLimit.Check(planned: (long)count * Unsafe.SizeOf<TItem>());
         }
 
         if (_isArray)
@@ -158,6 +165,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
             for (; i < items.Length; i++)
             {
                 items[i] = codec.Read(ref reader);
+                reader.CheckAllocationsAfter(i + 1);
             }
         }
         catch (Exception) when (reader.Path.AddIndex(i))

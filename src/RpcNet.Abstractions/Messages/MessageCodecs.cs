@@ -53,8 +53,11 @@ public static class MessageCodecs
 
     /// <summary>For a message of Google.Protobuf.</summary>
     public static MessageCodec<T> Protobuf<T>(
-        MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string, string)[]> fields) =>
-        new ProtobufCodec<T>(members, write, parse, fields);
+        MessageCodec<T> members,
+        Func<T, int> measure,
+        Action<T, Span<byte>> write,
+        Func<ReadOnlySequence<byte>, T> parse,
+        Func<(string, string)[]> fields) => new ProtobufCodec<T>(members, measure, write, parse, fields);
 
     /// <summary>For a type that travels as its string.</summary>
     public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Plain<string>);

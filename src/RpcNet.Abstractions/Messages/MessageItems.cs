@@ -119,6 +119,10 @@ public struct MessageItems<T>
         for (var i = 0; i < Count; i++)
         {
             add(collection, _buffer![backwards ? Count - 1 - i : i]);
+            if ((i + 1) % AllocationLimit.ItemsPerCheck == 0)
+            {
+                AllocationLimit.Check();
+            }
         }
 
         return true;

@@ -205,6 +205,16 @@ public ref struct MessageReader
         }
     }
 
+    /// <summary>Objects and collections check for themselves. Strings and other leaves are small beside their bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal readonly void CheckAllocationsAfter(int items)
+    {
+        if (items % AllocationLimit.ItemsPerCheck == 0)
+        {
+            CheckAllocations();
+        }
+    }
+
     internal void Leave() => Depth--;
 
     internal readonly InvalidDataException Unexpected(string expected) => new($"Expected {expected}, but found " + NextType switch

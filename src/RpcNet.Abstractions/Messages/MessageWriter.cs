@@ -134,11 +134,15 @@ public ref struct MessageWriter
         _position += length;
     }
 
-    internal void WriteBinary(scoped ReadOnlySpan<byte> bytes)
+    internal void WriteBinary(scoped ReadOnlySpan<byte> bytes) => bytes.CopyTo(ReserveBinary(bytes.Length));
+
+    /// <summary>Writes the header of that many bytes, and returns their place, which the caller must fill at once.</summary>
+    internal Span<byte> ReserveBinary(int length)
     {
-        MessagePackPrimitives.TryWriteBinHeader(Reserve(MaxHeader + bytes.Length), (uint)bytes.Length, out var length);
-        _position += length;
-        WriteRaw(bytes);
+        var span = Reserve(MaxHeader + length);
+        MessagePackPrimitives.TryWriteBinHeader(span, (uint)length, out var header);
+        _position += header + length;
+        return span.Slice(header, length);
     }
 
     internal void WriteExtension(sbyte type, scoped ReadOnlySpan<byte> bytes)

@@ -60,7 +60,7 @@ public sealed class ObjectShape<T>
             PropertyType = written.Shape,
             AttributeFactory = () => infos,
             Getter = traits.HasFlag(MemberTraits.NotWritten) ? null : (ref value) => (TWritten)Get(value, index)!,
-            Setter = traits.HasFlag(MemberTraits.Parameter) ? null : (ref value, member) => _codec.SetMember(ref value, index, member),
+            Setter = traits.HasFlag(MemberTraits.Parameter) ? null : (ref value, member) => _codec.SetMember(ref value, index, Box(member)),
             IsGetterPublic = true,
             IsSetterPublic = true,
             IsGetterNonNullable = traits.HasFlag(MemberTraits.NotNullable),
@@ -81,10 +81,22 @@ public sealed class ObjectShape<T>
             Getter = (ref state) => (TRead)state.Arguments[index]!,
             Setter = (ref state, member) =>
             {
-                state.Arguments[index] = member;
+                state.Arguments[index] = Box(member);
                 state.MarkArgumentSet(index);
             },
         });
+    }
+
+    /// <summary>The box is garbage, so it isn't among the objects of the message.</summary>
+    private static object? Box<TMember>(TMember member)
+    {
+        if (!typeof(TMember).IsValueType)
+        {
+            return member;
+        }
+
+        using var exemption = new AllocationLimit.Exemption();
+        return member;
     }
 
     private object? Get(T value, int index)

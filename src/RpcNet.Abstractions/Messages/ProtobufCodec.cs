@@ -15,7 +15,11 @@ internal interface IProtobufCodec
 
 /// <summary>Writes a message in protobuf's encoding. It also reads a map of the members, which is what JSON becomes.</summary>
 internal sealed class ProtobufCodec<T>(
-    MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
+    MessageCodec<T> members,
+    Func<T, int> measure,
+    Action<T, Span<byte>> write,
+    Func<ReadOnlySequence<byte>, T> parse,
+    Func<(string Name, string Layout)[]> fields)
     : MessageCodec<T>, IProtobufCodec, IMemberCheck
 {
     public ITypeShape MembersShape => members.Shape;
@@ -40,7 +44,7 @@ internal sealed class ProtobufCodec<T>(
         }
         else
         {
-            writer.WriteBinary(write(value));
+            write(value, writer.ReserveBinary(measure(value)));
         }
     }
 
@@ -50,7 +54,7 @@ internal sealed class ProtobufCodec<T>(
         {
             var bytes = reader.ReadBinaryMemory();
             CostCheck.Check(bytes);
-            return parse(new(bytes));
+            return parse(MeteredInput.CreateSequence(bytes));
         }
 
         if (members is ObjectCodec<T> codec)

@@ -51,6 +51,7 @@ internal sealed class ProtobufCostCheck<TType>(TType root, Func<TType, IEnumerab
             return;
         }
 
+        using var exemption = new AllocationLimit.Exemption();
         try
         {
             ReadSeparate(ref bytes, root, new StrongBox<long>((long)MaxCopies * bytes.Length), depth: 0);

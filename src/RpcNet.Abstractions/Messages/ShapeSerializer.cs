@@ -66,7 +66,7 @@ internal abstract class ShapeSerializer
         {
             var shape = Shape<T>();
             using var entered = EnterScopeOf(shape);
-            var reader = new MessagePackReader(message.Rest);
+            var reader = new MessagePackReader(MeteredInput.CreateSequence(message.Rest));
             var value = Current.Deserialize(ref reader, shape);
             message.Advance((int)reader.Consumed);
             return value!;

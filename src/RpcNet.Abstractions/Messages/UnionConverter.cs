@@ -56,7 +56,7 @@ internal sealed class UnionConverter<T> : MessagePackConverter<T>
 
     private static void WriteInline(ref MessagePackWriter writer, UnionCase<T> found, byte[] entry, T value, SerializationContext context)
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        var buffer = new LimitedBuffer();
         var inner = new MessagePackWriter(buffer);
         found.Write(ref inner, value, context);
         inner.Flush();

@@ -10,14 +10,9 @@ internal readonly record struct ExpansionLimit(int MaxMessageBytes, string Setti
     /// <summary>Leaves room for a request that's all doubles: "0," becomes nine bytes.</summary>
     private const int PayloadFactor = 5;
 
-    private const int ObjectFactor = 16;
-
-    /// <summary>The first use of a type also creates its converters.</summary>
-    private const int MinObjectBytes = 16 << 20;
-
     public long MaxPayloadBytes { get; private init; } = Math.Min(PayloadFactor * (long)MaxMessageBytes, 1 << 30);
 
-    public long MaxObjectBytes { get; private init; } = Math.Max(ObjectFactor * (long)MaxMessageBytes, MinObjectBytes);
+    public long MaxObjectBytes { get; private init; } = AllocationLimit.GetMaxBytes(MaxMessageBytes);
 
     /// <summary>Returns lower limits, for a request that can only have that many bytes now.</summary>
     public ExpansionLimit Within(long bytes) =>

@@ -18,11 +18,13 @@ internal sealed class HttpExchange(
 
     public HttpContext Http => http;
 
+    public RequestLimits Limits => limits;
+
     public RequestMemory Memory => memory;
 
     public RequestSide Request { get; } = new(http, model, limits, memory);
 
-    public ResponseSide Response { get; } = new(http, model, memory, time);
+    public ResponseSide Response { get; } = new(http, model, limits, memory, time);
 
     /// <summary>The authentication schemes that a local method asks for; none for the default.</summary>
     public IReadOnlyList<string> Schemes { get; set; } = [];

@@ -57,7 +57,8 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         var payload = Scratch.Rent();
         try
         {
-            Context!.WriteResponse(Serializer, payload);
+            var (length, _) = Context!.WriteResponse(Serializer, payload, PayloadCompression.None, exchange.Limits.MaxBytes);
+            exchange.Limits.CheckResult(length);
             if (payload.Count > OutsideMemory.SmallBytes)
             {
                 Context.DropMessages();

@@ -4,7 +4,7 @@ using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.AspNetCore.Services;
 
-/// <summary>The memory that the JSON of requests may use: each one, and all together.</summary>
+/// <summary>The memory that requests and their results may use: each one, and all together.</summary>
 internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memory)
 {
     public int MaxBytes => settings.Options.Server.MaxMessageBytes;
@@ -14,6 +14,17 @@ internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memor
     public ExpansionLimit Expansion => new(MaxBytes, Setting);
 
     private string Setting => field ??= $"{settings.Section}:Server:MaxMessageBytes";
+
+    /// <param name="length">The length of a result or an item in MessagePack, as for a client of RpcNet.</param>
+    /// <exception cref="RpcFaultException">ResourceExhausted: it's too large.</exception>
+    public void CheckResult(int length)
+    {
+        if (length > MaxBytes)
+        {
+            var message = $"The result is too large, and this server sends at most {MaxBytes} bytes ({Setting}).";
+            throw new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { Origin = FaultOrigin.Local, PublicMessage = message };
+        }
+    }
 
     /// <exception cref="BadHttpRequestException">413: the body is too large.</exception>
     public void CheckLength(long length)

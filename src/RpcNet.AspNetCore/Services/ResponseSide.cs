@@ -11,7 +11,8 @@ using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Turns the outcome of a call into an HTTP response. A stream begins with its first item, so that an earlier fault has its status code.</summary>
-internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, RequestMemory memory, TimeProvider time) : IDisposable
+internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, RequestLimits limits, RequestMemory memory, TimeProvider time)
+    : IDisposable
 {
     private const int FlushThreshold = 32 * 1024;
 
@@ -249,7 +250,17 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         var (start, payload) = (_unsent.Count, Scratch.Rent());
         try
         {
-            marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
+            // A forwarded item has passed the limit of its channel.
+            if (IsForwarded)
+            {
+                marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
+            }
+            else
+            {
+                var written = PayloadCompression.None.Write(marshaller, MessagePackRpcSerializer.Default, payload, item, limits.MaxBytes);
+                limits.CheckResult(written.Length);
+            }
+
             memory.CheckOutput(payload.Count);
             memory.Call.Set(ref _itemBytes, IsForwarded ? 0 : payload.Count);
             _unsent.Write("data: "u8);

@@ -16,6 +16,9 @@ internal static class Faults
     /// <summary>Why a client retires a connection that has had no calls.</summary>
     public const string Idle = "the connection was idle";
 
+    /// <summary>gRPC's trailer for the pause before a retry. A negative value forbids the retry.</summary>
+    public const string RetryPushback = "grpc-retry-pushback-ms";
+
     public static RpcFaultException ToException(in FrameHeader header, in FrameExtension extension)
     {
         var status = header.Argument is > 0 and <= (uint)RpcStatusCode.Unauthenticated

@@ -24,6 +24,9 @@ internal sealed class NegotiatedSettings(
     /// <summary>The largest message that the peer accepts.</summary>
     public MessageLimit MessageLimit { get; } = new(peer.MaxMessageBytes, peerIsServer);
 
+    /// <summary>The largest message that this side accepts.</summary>
+    public MessageLimit OwnMessageLimit { get; } = new(limits.MessageBytes, !peerIsServer);
+
     /// <summary>The largest extension of a frame that the peer accepts.</summary>
     public int MaxMetadataBytes { get; } = Math.Min(peer.MaxMetadataBytes, ushort.MaxValue);
 

@@ -57,14 +57,19 @@ internal sealed class PayloadCompression
         Bit(Names) | (options.Algorithm == RpcCompressionAlgorithm.None ? 0 : Bit(options.Algorithm));
 
     /// <summary>
-    /// Appends a payload in the smallest form that the peer accepts. One over <paramref name="maxBytes"/> must not be sent.
+    /// Appends a payload in the smallest form that the peer accepts. One over <paramref name="maxBytes"/> must not be sent,
+    /// and may be incomplete.
     /// </summary>
     /// <returns>The length before compression, to which limits apply, and the flags for the payload's frame.</returns>
     public (int Length, FrameFlags Flags) Write<T>(
         RpcMarshaller<T> marshaller, IRpcSerializer serializer, PooledBufferWriter buffer, in T value, int maxBytes)
     {
         var start = buffer.Count;
-        var names = buffer.Write(marshaller, serializer, value, _omitsNames && UsesOnlyCodecs(marshaller, serializer));
+        if (!buffer.TryWrite(marshaller, serializer, value, maxBytes, _omitsNames && UsesOnlyCodecs(marshaller, serializer), out var names))
+        {
+            return (MessageLimit.Stopped, FrameFlags.None);
+        }
+
         var length = int.CreateSaturating(buffer.Count - start + (names?.SavedBytes ?? 0));
         var flags = length > maxBytes ? FrameFlags.None : names is null ? Compress(buffer, start) : AddTable(buffer, start, length, names);
         return (length, flags);
@@ -123,19 +128,22 @@ internal sealed class PayloadCompression
 
     /// <summary>Reads a payload. Decompresses it first if its frame has the flag.</summary>
     /// <param name="maxBytes">The largest size after decompression.</param>
+    /// <param name="limit">This side's limit, for the objects.</param>
     /// <exception cref="RpcSerializationException">The payload can't be read.</exception>
-    /// <exception cref="RpcFaultException">ResourceExhausted: the decompressed payload would exceed <paramref name="maxBytes"/>.</exception>
-    public T Read<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, ReadOnlyMemory<byte> payload, FrameFlags flags, int maxBytes)
+    /// <exception cref="RpcFaultException">ResourceExhausted: the decompressed payload or its objects exceed their limit.</exception>
+    public T Read<T>(
+        RpcMarshaller<T> marshaller, IRpcSerializer serializer, ReadOnlyMemory<byte> payload, FrameFlags flags, int maxBytes,
+        MessageLimit limit)
     {
         if ((flags & FrameFlags.Compressed) == 0)
         {
-            return marshaller.Read(serializer, payload);
+            return limit.Read(marshaller, serializer, payload);
         }
 
         var length = CheckPrefix(payload.Span, maxBytes);
         var lacksNames = payload.Span[0] == (byte)Names;
         var isTried = lacksNames && !_restoresNames && UsesOnlyCodecs(marshaller, serializer);
-        if (isTried && TryReadByPosition(marshaller, new(payload[PrefixBytes..]), length, out var value))
+        if (isTried && TryReadByPosition(marshaller, new(payload[PrefixBytes..]), length, limit, out var value))
         {
             return value;
         }
@@ -145,7 +153,7 @@ internal sealed class PayloadCompression
         try
         {
             Decompress(payload, decompressed.AsSpan(0, length));
-            value = marshaller.Read(serializer, decompressed.AsMemory(0, length));
+            value = limit.Read(marshaller, serializer, decompressed.AsMemory(0, length));
             _restoresNames |= isTried;
             return value;
         }
@@ -191,13 +199,13 @@ internal sealed class PayloadCompression
     /// <summary>
     /// Succeeds only if a codec with the sender's names has read each object. Any error is left to the reading with names.
     /// </summary>
-    private static bool TryReadByPosition<T>(RpcMarshaller<T> marshaller, NameTable table, int length, out T value)
+    private static bool TryReadByPosition<T>(RpcMarshaller<T> marshaller, NameTable table, int length, MessageLimit limit, out T value)
     {
         var outer = OmittedNames.Reading;
         OmittedNames.Reading = table.Names;
         try
         {
-            value = marshaller.Read(MessagePackRpcSerializer.Default, table.Body);
+            value = limit.Read(marshaller, MessagePackRpcSerializer.Default, table.Body);
             return !table.Names.HasDiffered && table.Body.Length + table.Names.SavedBytes == length;
         }
         catch (RpcSerializationException e) when (!e.IsOutOfMemory())

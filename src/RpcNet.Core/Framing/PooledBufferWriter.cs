@@ -10,6 +10,9 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
 {
     private byte[] _buffer = [];
     private int _count;
+
+    /// <summary>Null unless <see cref="TryWrite"/> is running.</summary>
+    private int? _payloadStart;
     private bool _omitsNames;
     private OmittedNames? _omitted;
 
@@ -70,20 +73,37 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
         _count += bytes.Length;
     }
 
-    /// <summary>Appends a payload. Returns the names that it lacks, if any.</summary>
-    public OmittedNames? Write<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T value, bool omitsNames)
+    /// <summary>Appends a payload. Returns false, and appends nothing, if it has stopped because the payload is too large.</summary>
+    /// <param name="names">The names that the payload lacks, if any.</param>
+    public bool TryWrite<T>(
+        RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T value, int maxBytes, bool omitsNames, out OmittedNames? names)
     {
+        using var limit = new SizeLimit(maxBytes);
+        _payloadStart = _count;
         _omitsNames = omitsNames;
+        names = null;
         try
         {
             marshaller.Write(serializer, this, value);
-            return _omitted?.Entries.Count > 0 ? _omitted : null;
+            names = _omitted?.Entries.Count > 0 ? _omitted : null;
+        }
+        catch (Exception) when (SizeLimit.IsPassed)
+        {
+            // The exception is the limit's own, in whatever the serializer has wrapped it.
         }
         finally
         {
+            if (SizeLimit.IsPassed)
+            {
+                _count = _payloadStart.Value;
+            }
+
+            _payloadStart = null;
             _omitsNames = false;
             _omitted = null;
         }
+
+        return !SizeLimit.IsPassed;
     }
 
     OmittedNames? IOmitsNames.BeginOmitting() => _omitsNames ? _omitted ??= new() : null;
@@ -125,6 +145,11 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
         if (needed <= _buffer.Length)
         {
             return;
+        }
+
+        if (_payloadStart is { } start)
+        {
+            SizeLimit.Check(_count - start, sizeHint);
         }
 
         var size = Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(_buffer.Length * 2L, Array.MaxLength));

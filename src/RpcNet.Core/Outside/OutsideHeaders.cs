@@ -9,7 +9,7 @@ namespace RpcNet;
 internal static class OutsideHeaders
 {
     /// <summary>The trailer in which a gRPC service says when to try again. A negative number means never.</summary>
-    public const string RetryPushback = "grpc-retry-pushback-ms";
+    public const string RetryPushback = Framing.Faults.RetryPushback;
 
     public const string PreviousAttempts = "grpc-previous-rpc-attempts";
     public const string RichStatus = "grpc-status-details-bin";

@@ -105,6 +105,6 @@ internal sealed class GrpcMarshaller<T>(Marshaller<T> marshaller, MessageDescrip
 
         public override byte[] PayloadAsNewBuffer() => payload.ToArray();
 
-        public override ReadOnlySequence<byte> PayloadAsReadOnlySequence() => new(payload);
+        public override ReadOnlySequence<byte> PayloadAsReadOnlySequence() => ProtobufCosts.Meter(payload);
     }
 }

@@ -1,9 +1,9 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using RpcNet.JsonForms;
+using RpcNet.Serialization;
 
 namespace RpcNet.Grpc.Methods;
 
@@ -25,26 +25,32 @@ internal sealed class ProtoJson
         _formatter = new JsonFormatter(JsonFormatter.Settings.Default.WithTypeRegistry(types).WithFormatDefaultValues(true));
     }
 
-    public void Write(IBufferWriter<byte> output, IMessage value) => JsonPayload.Write(output, _formatter.Format(value));
+    public void Write(IBufferWriter<byte> output, IMessage value)
+    {
+        // The formatter builds the whole text. Asking for room first lets the output refuse a message that's far too large.
+        output.GetSpan(value.CalculateSize());
+        JsonPayload.Write(output, _formatter.Format(value));
+    }
 
     /// <summary>Nil is the empty message.</summary>
     public IMessage Read(ReadOnlyMemory<byte> payload) => JsonPayload.Read(payload) is { IsEmpty: false } json
-        ? _parser.Parse(QuoteLargeIntegers(json), _message)
+        ? _parser.Parse(ProtobufCosts.MeterText(QuoteLargeIntegers(json)), _message)
         : _message.Parser.ParseFrom([]);
 
-    private static string QuoteLargeIntegers(ReadOnlySpan<byte> json)
+    private static byte[] QuoteLargeIntegers(ReadOnlySpan<byte> json)
     {
-        var (text, copied) = (new StringBuilder(), 0);
+        var (text, copied) = (new ArrayBufferWriter<byte>(json.Length), 0);
         var reader = new Utf8JsonReader(json);
         while (reader.Read())
         {
             if (reader.TokenType == JsonTokenType.Number && (reader.TryGetInt64(out var number) ? number is > MaxExact or < -MaxExact : reader.TryGetUInt64(out _)))
             {
-                text.Append(Encoding.UTF8.GetString(json[copied..(int)reader.TokenStartIndex])).Append('"').Append(Encoding.UTF8.GetString(reader.ValueSpan)).Append('"');
+                text.Write([.. json[copied..(int)reader.TokenStartIndex], (byte)'"', .. reader.ValueSpan, (byte)'"']);
                 copied = (int)reader.BytesConsumed;
             }
         }
 
-        return text.Append(Encoding.UTF8.GetString(json[copied..])).ToString();
+        text.Write(json[copied..]);
+        return text.WrittenSpan.ToArray();
     }
 }

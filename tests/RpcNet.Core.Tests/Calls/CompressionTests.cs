@@ -175,7 +175,8 @@ public sealed class CompressionTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
 
         ReadOnlyMemory<byte> Read(byte[] payload) =>
-            compression.Read(RpcMarshaller.Raw, Serialization.MessagePackRpcSerializer.Default, payload, FrameFlags.Compressed, 1 << 20);
+            compression.Read(
+                RpcMarshaller.Raw, Serialization.MessagePackRpcSerializer.Default, payload, FrameFlags.Compressed, 1 << 20, limit: default);
     }
 
     [Fact]

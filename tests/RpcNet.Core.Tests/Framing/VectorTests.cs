@@ -126,7 +126,8 @@ public sealed class VectorTests
         foreach (var vector in Vectors.GetProperty("compressed").EnumerateArray())
         {
             var payload = compression.Read(
-                RpcMarshaller.Raw, MessagePackRpcSerializer.Default, Bytes(vector, "hex"), FrameFlags.Compressed, maxBytes: 102);
+                RpcMarshaller.Raw, MessagePackRpcSerializer.Default, Bytes(vector, "hex"), FrameFlags.Compressed, maxBytes: 102,
+                limit: default);
             Assert.Equal(Bytes(vector, "payload"), payload.Span);
         }
     }

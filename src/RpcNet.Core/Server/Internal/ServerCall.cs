@@ -316,8 +316,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         try
         {
+            var settings = Parts.Settings;
             var size = new ObjectSize(payload.Length, flags.HasFlag(FrameFlags.Compressed));
-            var message = Parts.Settings.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
+            var message = settings.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes, settings.OwnMessageLimit);
             var bytes = size.Of(message);
             if (bytes > 0 && PayloadCompression.CopiesPayload(marshaller, Serializer))
             {

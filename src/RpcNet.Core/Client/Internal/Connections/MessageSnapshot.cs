@@ -32,6 +32,8 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     private T _original = default!;
     private volatile IRpcSerializer? _serializer;
     private ReadOnlyMemory<byte> _payload;
+    private RequestLimit? _limit;
+    private int _maxBytes;
     private int _length;
     private FrameFlags _flags;
     private ExceptionDispatchInfo? _failure;
@@ -51,8 +53,11 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     public T Copy => _serializer is null ? _original : LazyInitializer.EnsureInitialized(ref _copy, () => new(ReadCopy())).Value!;
 
     /// <summary>Serializes a message. If that isn't possible, <see cref="TryAppend"/> throws the reason.</summary>
-    public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer serializer, T message)
+    /// <param name="limit">Where writing stops; null for a message that isn't sent.</param>
+    public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer serializer, T message, RequestLimit? limit = null)
     {
+        _limit = limit;
+        _maxBytes = limit?.Bytes ?? int.MaxValue;
         _marshaller = marshaller;
         _original = message;
         Iterators = _pooled is null ? IteratorItems.Written : null;
@@ -76,6 +81,13 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         int maxBytes,
         out (int Length, FrameFlags Flags) written)
     {
+        _limit?.Note(maxBytes);
+        if (_length > _maxBytes && maxBytes <= _maxBytes)
+        {
+            written = (_length, FrameFlags.None);
+            return true;
+        }
+
         _failure?.Throw();
         if (marshaller != _marshaller || serializer != _serializer)
         {
@@ -90,6 +102,7 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     /// <summary>Returns the bytes without a copy; null if the connection needs another form. <see cref="KeepUntil"/> must follow.</summary>
     public SerializedMessage? TryLend(RpcMarshaller<T> marshaller, IRpcSerializer serializer, PayloadCompression compression, int maxBytes)
     {
+        _limit?.Note(maxBytes);
         var hasForm = serializer == _serializer && marshaller == _marshaller && compression.LeavesUnchanged(_flags);
         if (!hasForm || _payload.IsEmpty || _length > maxBytes)
         {
@@ -127,6 +140,7 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         _original = default!;
         _serializer = null;
         _payload = default;
+        _length = 0;
         _failure = null;
         _copy = null;
     }
@@ -136,7 +150,16 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         var buffer = _pooled ?? Scratch.Rent();
         try
         {
-            (_length, _flags) = PayloadCompression.WithoutNames.Write(_marshaller, serializer, buffer, _original, int.MaxValue);
+            (_length, _flags) = PayloadCompression.WithoutNames.Write(_marshaller, serializer, buffer, _original, _maxBytes);
+            if (_length > _maxBytes)
+            {
+                // For a server with a higher limit. Writing the message again could give other bytes.
+                _failure = ExceptionDispatchInfo.Capture(new RpcFaultException(
+                    RpcStatusCode.ResourceExhausted,
+                    $"The message has more than the {_maxBytes} bytes that servers accepted when the call started. "
+                    + "This server accepts more, so call again."));
+            }
+
             _payload = _pooled is null ? buffer.WrittenSpan.ToArray() : buffer.WrittenMemory;
         }
         catch (Exception e)
@@ -163,7 +186,8 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
 
         try
         {
-            return PayloadCompression.WithoutNames.Read(_marshaller, _serializer!, _payload, _flags, int.MaxValue);
+            var unlimited = new MessageLimit(int.MaxValue, OfServer: false);
+            return PayloadCompression.WithoutNames.Read(_marshaller, _serializer!, _payload, _flags, unlimited.Bytes, unlimited);
         }
         catch (Exception e) when (!e.IsOutOfMemory())
         {

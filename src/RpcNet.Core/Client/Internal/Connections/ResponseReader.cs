@@ -1,5 +1,6 @@
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Messages;
 using RpcNet.Queues;
 using RpcNet.Transports;
 
@@ -38,8 +39,19 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
     }
 
     /// <summary>Returns what the caller gets for any other FAULT.</summary>
-    public RpcFaultException ReadFault(RpcMethod method, in FrameHeader header, in FrameExtension extension) =>
-        DeclaredErrors.Restore(method, Faults.ToException(header, extension), options.SerializerOf(method));
+    public RpcFaultException ReadFault(RpcMethod method, in FrameHeader header, in FrameExtension extension)
+    {
+        var fault = Faults.ToException(header, extension);
+        try
+        {
+            using var limit = new AllocationLimit(settings.OwnMessageLimit.ObjectBytes);
+            return DeclaredErrors.Restore(method, fault, options.SerializerOf(method));
+        }
+        catch (ExpansionException)
+        {
+            return DeclaredErrors.Unreadable(fault, settings.OwnMessageLimit.CreateExpansionFault());
+        }
+    }
 
     /// <summary>Reads an item of a stream. Its objects count instead of its frame, which is invalid afterwards.</summary>
     /// <inheritdoc cref="ReadMessage"/>
@@ -57,13 +69,14 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
     }
 
     /// <exception cref="RpcFaultException">
-    /// Internal: the server's response can't be read. ResourceExhausted: it decompresses to more than this side allows, or memory runs out.
+    /// Internal: the server's response can't be read. ResourceExhausted: it expands to more than this side allows, or memory runs out.
     /// </exception>
     public T ReadMessage<T>(RpcMarshaller<T> marshaller, FrameFlags flags, ReadOnlyMemory<byte> payload, RpcMethod method)
     {
         try
         {
-            return settings.Compression.Read(marshaller, options.SerializerOf(method), payload, flags, options.Limits.MessageBytes);
+            var limit = settings.OwnMessageLimit;
+            return settings.Compression.Read(marshaller, options.SerializerOf(method), payload, flags, limit.Bytes, limit);
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {

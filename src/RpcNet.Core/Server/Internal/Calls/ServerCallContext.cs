@@ -86,9 +86,6 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
     public abstract void DropMessages();
 
     /// <summary>Serializes the response; writes nothing for a method that streams its response.</summary>
-    public void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output) =>
-        WriteResponse(serializer, output, PayloadCompression.None, int.MaxValue);
-
     /// <inheritdoc cref="PayloadCompression.Write"/>
     public abstract (int Length, FrameFlags Flags) WriteResponse(
         IRpcSerializer serializer, PooledBufferWriter output, PayloadCompression compression, int maxBytes);
