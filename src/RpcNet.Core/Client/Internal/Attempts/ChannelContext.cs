@@ -63,6 +63,8 @@ internal sealed class ChannelContext : ILineChannel
 
     public RetryBudget Budget { get; }
 
+    public RequestLimit RequestLimit { get; } = new();
+
     public AttemptRecorder Recorder { get; }
 
     public ServerPicker Picker { get; }

@@ -32,10 +32,11 @@ internal sealed class ChannelInvoker(ChannelContext channel) : RpcInvoker
         var serializer = channel.Connections.SerializerOf(method);
         if (SharedArguments is { } shared)
         {
-            return shared.Take(method, marshaller, serializer, request, stage ?? (BeginSharedCall() ? ArgumentStage.Untouched : ArgumentStage.Later));
+            stage ??= BeginSharedCall() ? ArgumentStage.Untouched : ArgumentStage.Later;
+            return shared.Take(method, marshaller, serializer, request, stage.Value, channel.RequestLimit);
         }
 
-        return (reused ?? new MessageSnapshot<T>()).Take(marshaller, serializer, request);
+        return (reused ?? new MessageSnapshot<T>()).Take(marshaller, serializer, request, channel.RequestLimit);
     }
 
     /// <summary>Returns whether a call is the first of a CallAllAsync's run.</summary>

@@ -27,7 +27,8 @@ internal sealed class SharedArguments
 
     public IteratorItems Iterators { get; } = new();
 
-    public MessageSnapshot<T> Take<T>(RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer serializer, T request, ArgumentStage stage)
+    public MessageSnapshot<T> Take<T>(
+        RpcMethod method, RpcMarshaller<T> marshaller, IRpcSerializer serializer, T request, ArgumentStage stage, RequestLimit limit)
     {
         lock (_gate)
         {
@@ -37,7 +38,7 @@ internal sealed class SharedArguments
             }
 
             using var sharing = Iterators.Use();
-            var snapshot = new MessageSnapshot<T>().Take(marshaller, serializer, request);
+            var snapshot = new MessageSnapshot<T>().Take(marshaller, serializer, request, limit);
             if (stage != ArgumentStage.Later)
             {
                 _first.TryAdd(stage, (method, request, snapshot));
