@@ -41,18 +41,6 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     internal static bool HasCodeFor<T>() =>
         MessageRegistry.Find<T>() is not null || RpcAttributedTypes.Find<T>() is not null || MessageShapes.Find<T>() is not null;
 
-    /// <summary>Returns the marshaller for a topic's messages, with the formats of the assembly that has added the topic.</summary>
-    internal static RpcMarshaller<T> ForTopic<T>() =>
-        ScopedMarshaller<T>.Wrap(RpcMarshaller.Value<T>(), MessageUses.FindScope("AddClusterTopic", method: null, typeof(T)));
-
-    /// <summary>Writes a topic's message. Returns the first member that's null although it's declared without "?", if any.</summary>
-    internal static string? WriteForTopic<T>(RpcMarshaller<T> marshaller, IBufferWriter<byte> writer, T message)
-    {
-        NullMembers.Clear();
-        marshaller.Write(Default, writer, message);
-        return NullMembers.First;
-    }
-
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {

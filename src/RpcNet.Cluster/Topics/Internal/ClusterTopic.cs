@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
@@ -17,7 +16,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TopicLog _log = server[name];
-    private readonly RpcMarshaller<T> _marshaller = MessagePackRpcSerializer.ForTopic<T>();
+    private readonly TopicSerializer<T> _serializer = new();
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
     private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly LogLimiter _nullMemberLog = new(links.Time, TimeSpan.FromSeconds(10));
@@ -31,16 +30,10 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     {
         ArgumentNullException.ThrowIfNull(message);
         cancellationToken.ThrowIfCancellationRequested();
-        var buffer = new ArrayBufferWriter<byte>();
-        var nullMember = MessagePackRpcSerializer.WriteForTopic(_marshaller, buffer, message);
-        if (buffer.WrittenCount > TopicLog.MaxMessageBytes)
-        {
-            throw new ArgumentException(
-                $"The message for the topic {name} takes {buffer.WrittenCount} bytes, and the limit is {TopicLog.MaxMessageBytes}. Publish a key, and let subscribers fetch the data.",
-                nameof(message));
-        }
-
-        var payload = buffer.WrittenSpan.ToArray();
+        var payload = _serializer.Write(message, TopicLog.MaxMessageBytes, out var nullMember) ?? throw new ArgumentException(
+            $"The message for the topic {name} is larger than the limit of {TopicLog.MaxMessageBytes} bytes. "
+            + "Publish a key, and let subscribers fetch the data.",
+            nameof(message));
 
         // Concurrent publishers get the same order here as at other members.
         lock (_lock)
@@ -141,7 +134,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     {
         try
         {
-            var message = _marshaller.Read(MessagePackRpcSerializer.Default, delivery.Payload);
+            var message = _serializer.Read(delivery.Payload);
             return new TopicItem<T>(message ?? throw new RpcSerializationException("The message is null."), delivery.Sender);
         }
         catch (RpcSerializationException e)
