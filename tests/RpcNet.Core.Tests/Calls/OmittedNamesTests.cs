@@ -71,7 +71,7 @@ public sealed class OmittedNamesTests
 
         void Check<T>() => Assert.All([Default, new MessagePackRpcSerializer(new())], serializer => Assert.Equal(
             Write(RpcMarshaller.Value<T>().Read(serializer, plain), accepted: 0).Payload,
-            Write(Connect(0).Read(RpcMarshaller.Value<T>(), serializer, payload, flags, MaxBytes), accepted: 0).Payload));
+            Write(Connect(0).Read(RpcMarshaller.Value<T>(), serializer, payload, flags, MaxBytes, default), accepted: 0).Payload));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class OmittedNamesTests
             payload[random.Next(payload.Length)] = random.Next(4) == 0 ? (byte)0xC1 : (byte)random.Next(256);
             Assert.Equal(
                 Try(() => marshaller.Read(Default, Restore(payload))),
-                Try(() => Connect(0).Read(marshaller, Default, payload, FrameFlags.Compressed, MaxBytes)));
+                Try(() => Connect(0).Read(marshaller, Default, payload, FrameFlags.Compressed, MaxBytes, default)));
         }
 
         static List<Line?>? Try(Func<List<Line?>> read)
@@ -139,7 +139,7 @@ public sealed class OmittedNamesTests
         PayloadCompression.Negotiate(new(), PeerSettings.Default with { Decompresses = accepted }, NullLogger.Instance);
 
     private static byte[] Restore(byte[] payload) =>
-        Connect(0).Read(RpcMarshaller.Raw, Default, payload, FrameFlags.Compressed, MaxBytes).ToArray();
+        Connect(0).Read(RpcMarshaller.Raw, Default, payload, FrameFlags.Compressed, MaxBytes, default).ToArray();
 
     private static (byte[] Payload, FrameFlags Flags) Write<T>(T value, int accepted = AcceptsNames)
     {

@@ -145,8 +145,8 @@ public sealed class CodecFuzzTests(ITestOutputHelper output)
             var bytes = Mutate(buffer.WrittenSpan, random);
             try
             {
-                var read = compression.Read(RpcMarshaller.Raw, MessagePackRpcSerializer.Default, bytes, flags, 1500, limit: default);
-                Assert.InRange(read.Length, 0, 1500);
+                var restored = compression.Read(RpcMarshaller.Raw, MessagePackRpcSerializer.Default, bytes, flags, 1500, limit: default);
+                Assert.InRange(restored.Length, 0, 1500);
                 read++;
             }
             catch (Exception e) when (e is RpcSerializationException or RpcFaultException { Status: RpcStatusCode.ResourceExhausted })

@@ -128,7 +128,7 @@ internal sealed record FuzzTarget(Action<byte[]> Run, Func<IEnumerable<byte[]>> 
     {
         try
         {
-            var length = Compression.Read(RpcMarshaller.Raw, Nerdbank, input, FrameFlags.Compressed, Limit, new(Limit, OfServer: true)).Length;
+            var length = Compression.Read(RpcMarshaller.Raw, Nerdbank, input, FrameFlags.Compressed, Limit, limit: default).Length;
             Check(length <= Limit, $"{length} bytes were decompressed.");
         }
         catch (Exception e) when (e is RpcSerializationException or RpcFaultException { Status: RpcStatusCode.ResourceExhausted })

@@ -30,7 +30,7 @@ public sealed class ReadingLimitTests
         ("text", static n => new() { Text = new string('é', n) }),
         ("numbers by number", static n => new() { ByNumber = Enumerable.Range(0, n).ToDictionary(static i => i, static i => i % 100) }),
         ("texts by name", static n => new() { ByName = Enumerable.Range(0, n).ToDictionary(static i => $"k{i}", static _ => "v") }),
-        ("immutable", static n => new() { Immutable = Enumerable.Range(0, n).ToImmutableDictionary(static i => $"key {i}", static i => i) }),
+        ("immutable", static n => new() { Immutable = Items(n, static i => i).ToImmutableDictionary(static i => $"key {i}") }),
         ("set", static n => new() { Set = [.. Enumerable.Range(0, n)] }),
         ("nested lists", static n => new() { Nested = Items(n, static i => new List<int> { i, 1, 2 }) }),
         ("small numbers", static n => new() { SmallNumbers = Items(n, static i => i % 100L) }),
