@@ -73,7 +73,7 @@ internal sealed class ChunkPool
         }
         catch (OutOfMemoryException)
         {
-            if (StreamMemory.UsesSpares && TryTake(keep: 0) is { } spare)
+            if (TryTake(keep: 0) is { } spare)
             {
                 return spare;
             }
