@@ -81,10 +81,6 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         {
             throw Fail(e);
         }
-        catch (OutOfMemoryException)
-        {
-            throw limits.Memory.Refuse(OutsideMemory.Exhausted);
-        }
     }
 
     public T GetArguments<T>() => (T)_arguments.Value!;
@@ -134,10 +130,6 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         {
             _unread!.OnReading();
             return await _reads.StartAsync(() => chunks.MoveNextAsync().AsTask()).ConfigureAwait(false);
-        }
-        catch (OutOfMemoryException e)
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {

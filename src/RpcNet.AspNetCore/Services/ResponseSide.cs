@@ -267,14 +267,9 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
             _unsent.Write("\n\n"u8);
         }
-        catch (Exception e)
+        catch
         {
             _unsent.Truncate(start);
-            if (e.IsOutOfMemory())
-            {
-                throw Faults.OutOfMemory(atServer: true, e);
-            }
-
             throw;
         }
         finally

@@ -89,7 +89,7 @@ internal sealed class StreamFrameWriter(
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>
-    /// <exception cref="RpcFaultException">ResourceExhausted: the message exceeds the peer's limit or the memory. Nothing was appended.</exception>
+    /// <exception cref="RpcFaultException">ResourceExhausted: the message exceeds the peer's limit. Nothing was appended.</exception>
     public void AppendMessage<T>(
         FrameType type,
         FrameFlags flags,
@@ -117,17 +117,12 @@ internal sealed class StreamFrameWriter(
             flags |= written.Flags;
             FrameHeader.Create(type, flags, extension.Length, _buffer.Count - payloadStart, 0, 0).Write(_buffer.Written[start..]);
         }
-        catch (Exception e)
+        catch
         {
             _buffer.Truncate(start);
             if (start == 0)
             {
                 _buffer.Reset(IdleBytes);
-            }
-
-            if (e.IsOutOfMemory())
-            {
-                throw Faults.OutOfMemory(atServer: !limit.OfServer, e);
             }
 
             throw;

@@ -19,9 +19,6 @@ internal static class StreamMemory
 
     private const int SmallestSendBuffer = 16 << 10;
 
-    /// <inheritdoc cref="BufferPool.UsesSpares"/>
-    public static bool UsesSpares => BufferPool.UsesSpares;
-
     /// <summary>Lets tests fail a buffer that an engine doesn't get from <see cref="BufferPool"/>.</summary>
     public static void OnAllocating(int size) => BufferPool.Allocating?.Invoke(size);
 

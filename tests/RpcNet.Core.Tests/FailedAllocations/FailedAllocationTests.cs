@@ -3,6 +3,7 @@ using System.Threading.Channels;
 namespace RpcNet.Core.Tests.FailedAllocations;
 
 /// <summary>Fails each place that allocates a buffer in turn, while other calls are open on the same connection.</summary>
+/// <remarks>The connection may close. No call may hang, or be reported as not run although it has run.</remarks>
 [Collection("alone")]
 [Tier(Tier.CI)]
 public sealed class FailedAllocationTests(ITestOutputHelper output)
@@ -10,43 +11,18 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
     /// <summary>What the readers of the four lanes may keep after a burst, with room for the budget's rounding.</summary>
     private const int KeptByLanes = 5 * BufferPool.MaxSmallBytes;
 
-    /// <summary>The buffers of a TCP connection.</summary>
-    private static readonly string[] OfConnection = ["FrameSender.Add", "FrameSender.NextBatch", "FrameSender.RunAsync"];
-
-    /// <summary>The buffers of lanes, and of a stream whose type isn't known yet. An engine's stack doesn't name its stream.</summary>
-    private static readonly string[] OfLanes =
-    [
-        "LaneWriter.AppendUrgent", "ServerLane.ReadAsync", "ClientConnection.ReadLaneAsync", "ClientConnection.ReadStreamAsync",
-        "ReceivingSide.Keep", "SendingSide.CopyRest", "TcpSendingSide.WriteAsync",
-    ];
-
     [Theory]
-    [InlineData("Ngtcp2", true, false)]
-    [InlineData("Ngtcp2", false, false)]
-    [InlineData("Tcp", true, false)]
-    [InlineData("Tcp", false, true)]
-    public Task EachPlace_Fails_OtherCallsGoOn(string engine, bool hasSpares, bool compresses) =>
-        RunAsync(engine, hasSpares, compresses, isThorough: false);
+    [InlineData("Ngtcp2", false)]
+    [InlineData("Tcp", true)]
+    public Task EachPlace_Fails_AndEveryCallEnds(string engine, bool compresses) => RunAsync(engine, compresses, isThorough: false);
 
     [Theory]
     [Tier(Tier.Nightly)]
     [MemberData(nameof(Combinations))]
-    public Task EachPlace_FailsInEachKindOfCall_OtherCallsGoOn(string engine, bool hasSpares, bool compresses) =>
-        RunAsync(engine, hasSpares, compresses, isThorough: true);
+    public Task EachPlace_FailsInEachKindOfCall_AndEveryCallEnds(string engine, bool compresses) =>
+        RunAsync(engine, compresses, isThorough: true);
 
-    public static MatrixTheoryData<string, bool, bool> Combinations() =>
-        new(["Ngtcp2", "Tcp", "SystemNetQuic"], [true, false], [true, false]);
-
-    private static bool IsShared(Workload workload, string place)
-    {
-        // The readers of lanes call these methods, whose buffers belong to one call.
-        if (place.Contains("KeepRequest") || place.Contains("CompleteWith") || place.Contains("LargeResponses.ReadAsync"))
-        {
-            return false;
-        }
-
-        return OfConnection.Any(place.Contains) || (workload.UsesLanes && OfLanes.Any(place.Contains));
-    }
+    public static MatrixTheoryData<string, bool> Combinations() => new(["Ngtcp2", "Tcp", "SystemNetQuic"], [true, false]);
 
     /// <summary>Runs the workload with one failure. Returns the calls that failed, bystanders included.</summary>
     private static async Task<List<FailedCall>> RunRoundAsync(MirrorFixture fixture, Workload workload, FailingAllocator allocator)
@@ -72,23 +48,19 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
         return [.. calls.Concat(await Task.WhenAll(bystanders)).OfType<FailedCall>()];
     }
 
-    private static async Task CheckRoundAsync(MirrorFixture fixture, Workload workload, FailingAllocator allocator, bool hasSpares)
+    private static async Task CheckRoundAsync(MirrorFixture fixture, Workload workload, FailingAllocator allocator)
     {
         var failed = await Eventually.Soon(RunRoundAsync(fixture, workload, allocator));
         var place = allocator.Disarm();
-        var mayClose = !hasSpares && place is not null && IsShared(workload, place);
-        var mayBeUnavailable = mayClose || (!hasSpares && workload == Workload.Connect);
-        Assert.True(mayClose || failed.Count <= (place is null ? 0 : 1), $"{failed.Count} calls failed: {failed.FirstOrDefault()}");
+        Assert.True(place is not null || failed.Count == 0, $"{failed.Count} calls failed: {failed.FirstOrDefault()}");
         await Eventually.True(() => fixture.Server.CallsInFlight == 0 && fixture.Channel.CallsInFlight == 0);
         foreach (var (id, fault) in failed)
         {
-            var isExpected = fault.Status == RpcStatusCode.ResourceExhausted
-                || (mayBeUnavailable && fault.Status == RpcStatusCode.Unavailable);
-            Assert.True(isExpected, $"{fault.Status}: {fault}");
+            Assert.True(fault.Status is RpcStatusCode.ResourceExhausted or RpcStatusCode.Unavailable, $"{fault.Status}: {fault}");
             Assert.True(fault.MayHaveExecuted || !fixture.Service.WhenStarted(id).IsCompleted, $"The call did run: {fault}");
         }
 
-        if (mayClose)
+        if (place is not null)
         {
             await Eventually.True(
                 async () => await fixture.RunAsync(id => Workload.ResizeAsync(fixture.Client, id, 1, 1)) is null,
@@ -102,9 +74,9 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
         Assert.DoesNotContain(fixture.Log.Entries, static e => e.Text.Contains("violat"));
     }
 
-    private async Task RunAsync(string engine, bool hasSpares, bool compresses, bool isThorough)
+    private async Task RunAsync(string engine, bool compresses, bool isThorough)
     {
-        using var allocator = new FailingAllocator(hasSpares, depth: isThorough ? 5 : 4);
+        using var allocator = new FailingAllocator(depth: isThorough ? 5 : 4);
         await using var fixture = await MirrorFixture.StartAsync(engine, compresses);
         var idle = fixture.Budget.Used;
         var places = new HashSet<string>();
@@ -118,7 +90,7 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
             // Some places depend on timing, so a round without a failure doesn't prove that none is left.
             for (var quietRounds = 0; quietRounds < (isThorough ? 3 : 1);)
             {
-                var error = await Record.ExceptionAsync(() => CheckRoundAsync(fixture, workload, allocator, hasSpares));
+                var error = await Record.ExceptionAsync(() => CheckRoundAsync(fixture, workload, allocator));
                 var place = allocator.Disarm();
                 Assert.True(error is null, $"{workload.Name}, after a failure at {place}: {error}");
                 if (place is null)

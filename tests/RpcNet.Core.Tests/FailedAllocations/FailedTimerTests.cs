@@ -63,7 +63,6 @@ public sealed class FailedTimerTests
     }
 
     [Theory]
-    [InlineData("small")]
     [InlineData("large")]
     [InlineData("stream")]
     public async Task Call_WhoseTimerFailsAtTheServer_IsRefusedAndGivesBackItsPlace(string kind)
@@ -76,7 +75,7 @@ public sealed class FailedTimerTests
         var client = channel.CreateClient<IProbe>().WithTimeout(CallTimeout);
         Task CallAsync() => kind == "stream"
             ? Eventually.All(client.RangeAsync(0, 1))
-            : Eventually.Soon(client.EchoAsync(new string('x', kind == "large" ? 200_000 : 1)));
+            : Eventually.Soon(client.EchoAsync(new string('x', 200_000)));
 
         time.FailsOnce = true;
         var fault = await Assert.ThrowsAsync<RpcFaultException>(CallAsync);
@@ -86,6 +85,21 @@ public sealed class FailedTimerTests
         await CallAsync();
         fixture.Service.Gate.SetResult(0);
         await Eventually.Soon(other);
+    }
+
+    [Fact]
+    public async Task LaneCall_WhoseTimerFailsAtTheServer_ClosesTheConnectionAndGivesBackItsPlace()
+    {
+        var time = new FailingClock();
+        await using var fixture = await RpcFixture.StartAsync(time: time);
+        var client = fixture.CreateChannel(time: new FakeTimeProvider()).CreateClient<IProbe>();
+        await Eventually.Soon(client.WithTimeout(Timeout.InfiniteTimeSpan).EchoAsync("x"));
+
+        time.FailsOnce = true;
+        var fault = await Eventually.Fault(client.WithTimeout(CallTimeout).WaitAsync(1));
+
+        Assert.Equal((RpcStatusCode.Unavailable, true), (fault.Status, fault.MayHaveExecuted));
+        await Eventually.True(() => fixture.Server.CallsInFlight == 0);
     }
 
     [Fact]

@@ -20,10 +20,9 @@ internal sealed class FailingAllocator : IDisposable
     private string? _place;
 
     /// <param name="depth">The number of methods that identify a place.</param>
-    public FailingAllocator(bool hasSpares, int depth)
+    public FailingAllocator(int depth)
     {
         _depth = depth;
-        BufferPool.UsesSpares = hasSpares;
         BufferPool.Allocating = OnAllocating;
     }
 
@@ -47,11 +46,7 @@ internal sealed class FailingAllocator : IDisposable
     /// <summary>Lets each place fail again.</summary>
     public void Reset() => _failed.Clear();
 
-    public void Dispose()
-    {
-        BufferPool.Allocating = null;
-        BufferPool.UsesSpares = true;
-    }
+    public void Dispose() => BufferPool.Allocating = null;
 
     private static string? Describe(MethodBase? method)
     {

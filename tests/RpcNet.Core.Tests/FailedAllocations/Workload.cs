@@ -1,9 +1,8 @@
 namespace RpcNet.Core.Tests.FailedAllocations;
 
 /// <summary>Calls of one kind that check their results.</summary>
-/// <param name="UsesLanes">Whether the calls need streams that belong to the whole connection.</param>
 /// <param name="Calls">The number of concurrent calls.</param>
-internal sealed record Workload(string Name, bool UsesLanes, Func<MirrorFixture, int, Task> CallAsync, int Calls = 1)
+internal sealed record Workload(string Name, Func<MirrorFixture, int, Task> CallAsync, int Calls = 1)
 {
     private const int Tiny = 10;
 
@@ -18,19 +17,19 @@ internal sealed record Workload(string Name, bool UsesLanes, Func<MirrorFixture,
     /// <summary>Enough to grow a lane's queue beyond a spare buffer.</summary>
     private const int Burst = 24;
 
-    public static Workload Connect { get; } = new("connect", UsesLanes: true, ConnectAsync);
+    public static Workload Connect { get; } = new("connect", ConnectAsync);
 
     public static Workload[] All { get; } =
     [
-        new("tiny unary", UsesLanes: true, (f, id) => ResizeAsync(f.Client, id, Tiny, Tiny)),
-        new("inline unary", UsesLanes: true, (f, id) => ResizeAsync(f.Client, id, Inline, Inline)),
-        new("large response", UsesLanes: true, (f, id) => ResizeAsync(f.Client, id, Tiny, Large)),
-        new("large unary", UsesLanes: false, (f, id) => ResizeAsync(f.Client, id, Large, Large)),
-        new("burst of requests", UsesLanes: true, (f, id) => ResizeAsync(f.Client, id, Inline, Tiny), Burst),
-        new("burst of responses", UsesLanes: true, (f, id) => ResizeAsync(f.Client, id, Tiny, Inline), Burst),
-        new("burst of faults", UsesLanes: true, (f, id) => FailAsync(f, id, Tiny), Burst),
-        new("fault on a stream", UsesLanes: false, (f, id) => FailAsync(f, id, 2 * Inline)),
-        new("cancellation", UsesLanes: true, CancelAsync),
+        new("tiny unary", (f, id) => ResizeAsync(f.Client, id, Tiny, Tiny)),
+        new("inline unary", (f, id) => ResizeAsync(f.Client, id, Inline, Inline)),
+        new("large response", (f, id) => ResizeAsync(f.Client, id, Tiny, Large)),
+        new("large unary", (f, id) => ResizeAsync(f.Client, id, Large, Large)),
+        new("burst of requests", (f, id) => ResizeAsync(f.Client, id, Inline, Tiny), Burst),
+        new("burst of responses", (f, id) => ResizeAsync(f.Client, id, Tiny, Inline), Burst),
+        new("burst of faults", (f, id) => FailAsync(f, id, Tiny), Burst),
+        new("fault on a stream", (f, id) => FailAsync(f, id, 2 * Inline)),
+        new("cancellation", CancelAsync),
         .. Streams(Tiny),
         .. Streams(Large),
         Connect,
@@ -41,10 +40,10 @@ internal sealed record Workload(string Name, bool UsesLanes, Func<MirrorFixture,
 
     private static Workload[] Streams(int size) =>
     [
-        new($"upload of {size}", UsesLanes: false, (f, id) => UploadAsync(f, id, size)),
-        new($"download of {size}", UsesLanes: false, (f, id) => ReadAsync(f.Client.DownloadAsync(id, size, Items), size)),
-        new($"echo of {size}", UsesLanes: false, (f, id) => ReadAsync(f.Client.EchoAsync(id, Mirror.Items(size, Items)), size)),
-        new($"Stream of {size}", UsesLanes: false, (f, id) => CopyAsync(f, id, size)),
+        new($"upload of {size}", (f, id) => UploadAsync(f, id, size)),
+        new($"download of {size}", (f, id) => ReadAsync(f.Client.DownloadAsync(id, size, Items), size)),
+        new($"echo of {size}", (f, id) => ReadAsync(f.Client.EchoAsync(id, Mirror.Items(size, Items)), size)),
+        new($"Stream of {size}", (f, id) => CopyAsync(f, id, size)),
     ];
 
     private static async Task UploadAsync(MirrorFixture fixture, int id, int size) =>

@@ -154,7 +154,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             catch (Exception e) when (e.IsOutOfMemory())
             {
                 // A deadline needs a timer, and the dispatcher needs a buffer to turn a declared error into a fault.
-                fault = Parts.Dispatcher.ToFaultOfResponse(this, e);
+                fault = Parts.Dispatcher.ToFault(this, e);
             }
 
             _hasReturned = true;
@@ -166,7 +166,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
                 }
                 catch (Exception e)
                 {
-                    fault = Parts.Dispatcher.ToFaultOfResponse(this, e);
+                    fault = Parts.Dispatcher.ToFault(this, e);
                 }
             }
 
@@ -178,6 +178,12 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             }
 
             await FlushAsync().ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException e)
+        {
+            // There's no memory for the fault either, and the client would wait for it forever.
+            await Peer.Transport.CloseAsync(RpcErrorCode.LimitExceeded).ConfigureAwait(false);
+            Parts.Dispatcher.LogOutOfMemory(e);
         }
         finally
         {
@@ -222,10 +228,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             extension.Write(buffer);
             Parts.Settings.CheckMetadata(extension, buffer.Count);
             WriteFrame(FrameType.Headers, FrameFlags.None, 0, buffer.WrittenSpan, []);
-        }
-        catch (OutOfMemoryException e)
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
         }
         finally
         {
@@ -277,13 +279,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
             WriteFrame(FrameType.Fault, flags, (uint)fault.Status, buffer.WrittenSpan, []);
         }
-        catch (OutOfMemoryException e)
-        {
-            WriteOutOfMemory(flags & FrameFlags.NotExecuted);
-
-            // A refusal is written on the engine's thread, where a logger must not run.
-            ThreadPool.UnsafeQueueUserWorkItem(Parts.Dispatcher.LogOutOfMemory, e, preferLocal: false);
-        }
         finally
         {
             Scratch.Return(buffer);
@@ -328,11 +323,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             Memory.Set(ref objectBytes, bytes);
             return message;
         }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
-        }
-        catch (RpcSerializationException e)
+        catch (RpcSerializationException e) when (!e.IsOutOfMemory())
         {
             throw new RpcFaultException(
                 RpcStatusCode.InvalidArgument,
@@ -348,7 +339,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     protected abstract void ReleasePayload();
 
     /// <summary>Starts to watch for the deadline and the client's cancellation, unless the lane does it.</summary>
-    protected abstract void OnStarting();
+    protected virtual void OnStarting()
+    {
+    }
 
     /// <summary>Releases the limits and sends a response. The extension and the buffer are valid until the method returns.</summary>
     /// <param name="messageBytes">The payload's size before compression.</param>
@@ -357,9 +350,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     protected abstract ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message);
 
     protected abstract void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload);
-
-    /// <summary>Ends the call with ResourceExhausted when there's no memory for its fault.</summary>
-    protected abstract void WriteOutOfMemory(FrameFlags flags);
 
     /// <summary>Waits until the transport has taken what was written, unless the lane does it. Doesn't fail when the client has gone.</summary>
     protected abstract ValueTask FlushAsync();
@@ -376,15 +366,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         }
 
         Memory.SetMethod(method.Memory);
-        try
-        {
-            _request = KeepRequest(payload);
-        }
-        catch (OutOfMemoryException e)
-        {
-            return Faults.OutOfMemory(atServer: true, e);
-        }
-
+        _request = KeepRequest(payload);
         return method.IsBuiltIn || !isInLane ? null : Parts.Memory.FindRefusal(Memory);
     }
 

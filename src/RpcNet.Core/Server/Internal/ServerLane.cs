@@ -212,13 +212,11 @@ internal sealed class ServerLane : IAsyncDisposable
 
             _deadlines.Arm(call.Deadline.On(Parts.Dispatcher.Time));
         }
-        catch (OutOfMemoryException e)
+        finally
         {
-            // The call is counted already, so it must end in the usual way.
-            call.StartFailure = e;
+            // The call is counted already, so it must end in the usual way, even if the lane fails here.
+            Parts.Queue.Enqueue(call);
         }
-
-        Parts.Queue.Enqueue(call);
     }
 
     public void Cancel(uint callId)

@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.ExceptionServices;
 using RpcNet.Framing;
 using RpcNet.Memory;
 using RpcNet.Threading;
@@ -27,9 +26,6 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     /// <summary>Set under the lane's lock. Such a call isn't pooled again, since its cancellation may still be running.</summary>
     public bool CancelRequested { get; set; }
-
-    /// <summary>Why the lane can't watch the call, which then fails instead of running.</summary>
-    public OutOfMemoryException? StartFailure { get; set; }
 
     public override bool HasCallerLeft =>
         CancelRequested || Parts.Calls.Ended.IsCancellationRequested || Peer.Transport.Closed.IsCompleted;
@@ -116,15 +112,6 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     protected override void Cancel() => Parts.Dispatcher.Cancel(_cancellation);
 
-    protected override void OnStarting()
-    {
-        if (StartFailure is { } failure)
-        {
-            StartFailure = null;
-            ExceptionDispatchInfo.Throw(failure);
-        }
-    }
-
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
         var isSmall = messageBytes <= Parts.Settings.MaxInlineBytes;
@@ -157,10 +144,6 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         var sendNow = type == FrameType.Response && Parts.Calls.InFlight == 0;
         _lane.Writer.Append(FrameHeader.Create(type, flags, extension.Length, payload.Length, _callId, argument), extension, payload, sendNow, out _);
     }
-
-    /// <remarks>Urgent frames have a small buffer of their own, however long the lane's queue is.</remarks>
-    protected override void WriteOutOfMemory(FrameFlags flags) => _lane.Writer.AppendUrgent(
-        FrameHeader.Create(FrameType.Fault, flags, 0, 0, _callId, (uint)RpcStatusCode.ResourceExhausted));
 
     protected override ValueTask FlushAsync() => ValueTask.CompletedTask;
 

@@ -220,8 +220,6 @@ internal sealed class ServerStreamCall : ServerCall
     protected override void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload) =>
         _writer.Append(type, flags, argument, extension, payload);
 
-    protected override void WriteOutOfMemory(FrameFlags flags) => _stream.AbortWrite(RpcErrorCode.LimitExceeded);
-
     protected override async ValueTask FlushAsync()
     {
         try

@@ -140,18 +140,8 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         _work.SetResult(true);
     }
 
-    /// <summary>Returns what sends the writes that share their packets; null if there's no memory for it.</summary>
-    public SendTurn? TryGetTurn()
-    {
-        try
-        {
-            return _turn ??= new SendTurn(RunHereIfIdle, RunHereIfIdle, time);
-        }
-        catch (OutOfMemoryException)
-        {
-            return null;
-        }
-    }
+    /// <summary>Returns what sends the writes that share their packets.</summary>
+    public SendTurn GetTurn() => _turn ??= new SendTurn(RunHereIfIdle, RunHereIfIdle, time);
 
     /// <summary>Sends what waits for a <see cref="SendTurn"/>, because a close would discard it. Called without the lock.</summary>
     public void SendShared() => _turn?.Execute();

@@ -198,15 +198,8 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
             return StreamMemory.CreateFailure();
         }
 
-        try
-        {
-            _received.Append(bytes);
-            return null;
-        }
-        catch (OutOfMemoryException e)
-        {
-            return StreamMemory.CreateFailure(e);
-        }
+        _received.Append(bytes);
+        return null;
     }
 
     private void OnAllReceived()

@@ -90,6 +90,7 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
 
             try
             {
+                turn = isShared ? Context.Sender.GetTurn() : null;
                 result = Accept(buffer, endStream, cancellationToken);
             }
             catch (OutOfMemoryException e)
@@ -100,7 +101,6 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
                 return ValueTask.FromException(failure.Again());
             }
 
-            turn = isShared ? Context.Sender.TryGetTurn() : null;
             startsSender = turn is null && Context.Sender.TryClaim();
         }
 

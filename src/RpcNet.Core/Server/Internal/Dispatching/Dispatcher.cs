@@ -75,6 +75,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 
                 // RpcNet's own services report on the cluster, to members and operators.
                 return details || call.Method.IsBuiltIn ? fault : HideDiagnostics(call.Method.Descriptor, fault);
+            case var _ when e.IsOutOfMemory():
+                LogOutOfMemory(e);
+                return Faults.OutOfMemory(atServer: true, e);
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
                 return DeadlineFault(call) ?? Faults.Cancelled(call.Method.Descriptor);
             case RpcSerializationException failure:
@@ -97,12 +100,6 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                     details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. {PublicFaults.SeeLog}");
         }
     }
-
-    /// <summary>
-    /// As <see cref="ToFault"/>, for the steps after the handler. A failed allocation there isn't a failure of the handler.
-    /// </summary>
-    public RpcFaultException ToFaultOfResponse(IncomingCall call, Exception e) =>
-        ToFault(call, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
 
     /// <summary>Cancels the token of handlers, and logs what their callbacks throw.</summary>
     public void Cancel(CancellationTokenSource source)
@@ -216,7 +213,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                 }
 
                 // A result or a declared error may read scoped services while it's serialized, as a lazy query does.
-                fault ??= SerializeResponse(call);
+                if (fault is null)
+                {
+                    SerializeResponse(call);
+                }
+
                 call.Context?.Complete(fault);
             }
             catch (Exception e)
@@ -237,7 +238,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         catch (Exception e)
         {
             // The scope ends before the caller gets its answer, so a failure there still fails the call.
-            fault = ToFaultOfResponse(call, e);
+            fault = ToFault(call, e);
         }
         finally
         {
@@ -253,20 +254,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         return fault;
     }
 
-    private RpcFaultException? SerializeResponse(IncomingCall call)
+    private void SerializeResponse(IncomingCall call)
     {
-        try
-        {
-            NullMembers.Clear();
-            call.SerializeResponse();
-        }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            return ToFaultOfResponse(call, e);
-        }
-
+        NullMembers.Clear();
+        call.SerializeResponse();
         NullMemberLog.Report(call);
-        return null;
     }
 
     private void CreateContext(IncomingCall call)
