@@ -96,7 +96,7 @@ public sealed class MemoryBudgetTests
     public async Task Response_ThatNobodyReads_IsHeldOnce()
     {
         const int Length = 8_500_000;
-        await using var rig = await Rig.StartAsync(Door.HttpLocal);
+        await using var rig = await Rig.StartAsync(Door.HttpLocal, maxMessageBytes: 2 * Length);
 
         using var unread = await rig.TryOpenAsync("List", Length);
 
@@ -230,12 +230,19 @@ public sealed class MemoryBudgetTests
 
         public Script Script => deployment.Script;
 
-        public static async Task<Rig> StartAsync(Door door)
+        public static async Task<Rig> StartAsync(Door door, int maxMessageBytes = 4 << 20)
         {
             var deployment = await new Deployment
             {
                 Serve = static rpc => rpc.AddService<IContract, Contract>().AddService<IBulk, Bulk>().AddGrpcService<GrpcProbe>(),
-                ConfigureWorker = door == Door.HttpLocal ? SetBudget : null,
+                ConfigureWorker = builder =>
+                {
+                    builder.Configuration["RpcNet:Server:MaxMessageBytes"] = $"{maxMessageBytes}";
+                    if (door == Door.HttpLocal)
+                    {
+                        SetBudget(builder);
+                    }
+                },
                 MapWorker = Map,
                 ConfigureFront = static builder =>
                 {
