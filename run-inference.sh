@@ -36,4 +36,4 @@ if ! output=$(dotnet build samples/Inference -c Release --nologo -v:quiet); then
   exit 1
 fi
 # macOS has a bash that takes an empty array for an unset one.
-exec samples/Inference/bin/Release/net10.0/Inference ${mode[@]+"${mode[@]}"} ${settings[@]+"${settings[@]}"}
+exec samples/Inference/bin/Release/net11.0/Inference ${mode[@]+"${mode[@]}"} ${settings[@]+"${settings[@]}"}

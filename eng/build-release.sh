@@ -42,10 +42,11 @@ fi
 stamp=$folder/built-$2-$configuration
 build() {
   # A release can't be repaired, so warnings of a newer SDK don't count. MSBuild would find the working tree's targets above the folder.
+  # The release targets .NET 10, and runs on this machine's runtime.
   # The compiler's server outlives the build, so it must not inherit the lock.
   dotnet build "$@" -c "$configuration" --nologo -v:quiet -nodeReuse:false \
     -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:NuGetAudit=false \
-    -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
+    -p:RollForward=Major -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
     >"$stamp.log" 2>&1 9>&- || { tail -n 30 "$stamp.log" >&2; exit 1; }
 }
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 
 say() { printf 'check-image: %s\n' "$*"; }
 
-sample=$PWD/samples/ClusterTutorial/bin/${CONFIGURATION:-Release}/net10.0
+sample=$PWD/samples/ClusterTutorial/bin/${CONFIGURATION:-Release}/net11.0
 [[ -f $sample/ClusterTutorial.dll ]] || { say "$sample has no sample; build it first"; exit 1; } >&2
 command -v mmdebstrap >/dev/null || { say "install it first: apt-get install mmdebstrap"; exit 1; } >&2
 

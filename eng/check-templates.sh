@@ -67,7 +67,7 @@ check() { # NAME TEMPLATES
   # A test passes the ports that it has reserved.
   port=${SERVICE_PORT:-$((20000 + RANDOM % 10000))}
   cd "$folder/my-service"
-  app=bin/Debug/net10.0/My.service
+  app=bin/Debug/net11.0/My.service
   start "$folder/service.log" "$app" --RpcNet:Listen:Address "127.0.0.1:$port"
   expect "$folder/service.log" 30 "RpcNet listens on"
   "$app" --call you --RpcNet:Listen:Address "127.0.0.1:$port" >"$folder/call.log" 2>&1 || fail "the client failed" "$folder/call.log"

@@ -63,8 +63,8 @@ cat >"$source/docfx.json" <<EOF
 {
   "metadata": [
     {
-      "src": [{ "src": "$PWD/tests/RpcNet.Architecture.Tests/bin/Release/net10.0", "files": ["RpcNet.*.dll"], "exclude": ["*.Tests.dll", "RpcNet.TestKit.dll"] }],
-      "references": [{ "src": "$PWD/tests/assets/RpcNet.Existing.App/bin/Release/net10.0", "files": ["*OpenApi.dll"] }],
+      "src": [{ "src": "$PWD/tests/RpcNet.Architecture.Tests/bin/Release/net11.0", "files": ["RpcNet.*.dll"], "exclude": ["*.Tests.dll", "RpcNet.TestKit.dll"] }],
+      "references": [{ "src": "$PWD/tests/assets/RpcNet.Existing.App/bin/Release/net11.0", "files": ["*OpenApi.dll"] }],
       "dest": "api",
       "namespaceLayout": "flattened"
     }

@@ -34,7 +34,7 @@ build() {
 
 # run LOG CONFIGURATION: the tests of the engine; a crash or a skipped suite is a failure as well.
 run() {
-  timeout --kill-after=20 900 dotnet "$project/bin/$2/net10.0/RpcNet.Transports.Tests.dll" -noColor "${classes[@]}" >"$1" 2>&1
+  timeout --kill-after=20 900 dotnet "$project/bin/$2/net11.0/RpcNet.Transports.Tests.dll" -noColor "${classes[@]}" >"$1" 2>&1
   local code=$? summary
   summary=$(grep -E 'Total: [0-9]+, Errors: [0-9]+, Failed: [0-9]+' "$1" | tail -n 1)
   if ((code)) || [[ -z $summary ]]; then

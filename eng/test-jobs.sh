@@ -48,7 +48,7 @@ run_job() {
 
   # Their tests count what optimized code allocates.
   case $project in *.Cluster.Tests | *.Core.Tests | *.Serialization.Tests) local -x DOTNET_TC_CallCountThreshold=1E ;; esac
-  run_command "$1" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor -result-xml "$logs/$1.xml"
+  run_command "$1" dotnet "tests/$project/bin/$configuration/net11.0/$project.dll" -noColor -result-xml "$logs/$1.xml"
 }
 
 # Waits for build_programs if the job $1 needs its programs, or builds from the same projects.

@@ -54,7 +54,7 @@ jobs:
         env:
           RpcNet__Transport__Engine: SystemNetQuic
         run: |
-          DYLD_FALLBACK_LIBRARY_PATH="$(brew --prefix)/lib" dotnet samples/ClusterTutorial/bin/Release/net10.0/ClusterTutorial.dll --play
+          DYLD_FALLBACK_LIBRARY_PATH="$(brew --prefix)/lib" dotnet samples/ClusterTutorial/bin/Release/net11.0/ClusterTutorial.dll --play
       - name: Pack
         if: ${{ !cancelled() && !matrix.msquic }}
         run: dotnet pack --no-build

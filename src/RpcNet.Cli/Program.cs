@@ -54,20 +54,20 @@ internal static class Program
         var secrets = new CommandLineSecrets(parsed);
         if ((RunsCommand(parsed) || parsed.Errors.Count > 0) && secrets.FindMisplaced() is { } complaint)
         {
-            await console.Error.WriteLineAsync($"rpcnet: {complaint}").ConfigureAwait(false);
+            await console.Error.WriteLineAsync($"rpcnet: {complaint}", CancellationToken.None).ConfigureAwait(false);
             return ExitCodes.Usage;
         }
 
         console = Protect(console, parsed, secrets);
         if (FindWrongValue(parsed, args) is { } mistake)
         {
-            await console.Error.WriteLineAsync($"rpcnet: {mistake}").ConfigureAwait(false);
+            await console.Error.WriteLineAsync($"rpcnet: {mistake}", CancellationToken.None).ConfigureAwait(false);
             return ExitCodes.Usage;
         }
 
         foreach (var option in parsed.CommandResult.Command.Options.OfType<DurationOption>().Where(o => o.Warning is not null && RunsCommand(parsed)))
         {
-            await console.Error.WriteLineAsync($"rpcnet: warning: {option.Warning}").ConfigureAwait(false);
+            await console.Error.WriteLineAsync($"rpcnet: warning: {option.Warning}", CancellationToken.None).ConfigureAwait(false);
         }
 
         var code = await parsed.InvokeAsync(console, cancellationToken).ConfigureAwait(false);

@@ -21,7 +21,7 @@ internal sealed record AttributedLayout(AttributedLayout.Member[] Members, Const
     public static AttributedLayout? Of(Type type)
     {
         if (type.GetCustomAttribute<MessagePackObjectAttribute>() is not { } contract || type.IsAbstract
-            || type.IsDefined(typeof(UnionAttribute), inherit: false))
+            || type.IsDefined(typeof(MessagePack.UnionAttribute), inherit: false))
         {
             return null;
         }

@@ -11,7 +11,7 @@ internal static class AttributedTypes
 
     public static bool Describe(Type type) =>
         type.IsDefined(typeof(MessagePackObjectAttribute), inherit: false)
-        || type.IsDefined(typeof(UnionAttribute), inherit: false)
+        || type.IsDefined(typeof(MessagePack.UnionAttribute), inherit: false)
         || type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: false);
 
     /// <summary>Formatters without generated code are created at run time if possible, so that collections and enums work as well.</summary>

@@ -63,7 +63,8 @@ internal sealed class KeyCheckResolver(IFormatterResolver inner) : IFormatterRes
         where T : IEnumerable<KeyValuePair<TKey, TValue>>
         where TKey : notnull;
 
-    private sealed class PairsFormatter<TKey, TValue>
+    [ExcludeFormatterFromSourceGeneratedResolver]
+    internal sealed class PairsFormatter<TKey, TValue>
         : DictionaryFormatterBase<TKey, TValue, List<KeyValuePair<TKey, TValue>>, List<KeyValuePair<TKey, TValue>>>
         where TKey : notnull
     {

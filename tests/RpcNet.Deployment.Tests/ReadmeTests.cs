@@ -28,7 +28,7 @@ public sealed class ReadmeTests : IDisposable
         // Without ASP.NET Core's shared framework, the program really runs on the oldest Microsoft.Extensions.*.
         var assets = File.ReadAllText(Path.Combine(_folder.Root, "Server", "obj", "project.assets.json"));
         var versions = Regex.Matches(assets, @"""Microsoft\.Extensions\.[\w.]+/([\d.]+)""").Select(static m => m.Groups[1].Value);
-        Assert.Equal(["10.0.0", "10.0.1"], versions.Distinct().Order());
+        Assert.Equal(["11.0.0"], versions.Distinct().Order());
 
         var seed = $"127.0.0.1:{Ports.Find()}";
         var url = $"http://127.0.0.1:{Ports.Find()}";
@@ -61,7 +61,7 @@ public sealed class ReadmeTests : IDisposable
 
     private ChildProcess Start(string project, string address, string seed, params string[] arguments)
     {
-        var start = _folder.Command("dotnet", [$"{project}/bin/Debug/net10.0/{project}.dll", .. arguments]);
+        var start = _folder.Command("dotnet", [$"{project}/bin/Debug/net11.0/{project}.dll", .. arguments]);
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(_folder.Root, "certificates");
         start.Environment["RpcNet__Listen__Address"] = address;

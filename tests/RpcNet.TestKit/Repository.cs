@@ -14,9 +14,9 @@ public static class Repository
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
     /// <summary>The output folder of a project in <paramref name="folder"/>, such as "samples".</summary>
-    /// <param name="root">Another copy of the repository, such as a release.</param>
+    /// <param name="root">The sources of the release, which targets .NET 10. Default null: the working tree.</param>
     public static string Binaries(string folder, string project, string? root = null) =>
-        Path.Combine(root ?? Root, folder, project, "bin", Configuration, "net10.0");
+        Path.Combine(root ?? Root, folder, project, "bin", Configuration, root is null ? "net11.0" : "net10.0");
 
     /// <summary>The program in <see cref="Binaries"/>.</summary>
     public static string Executable(string folder, string project, string? root = null) =>

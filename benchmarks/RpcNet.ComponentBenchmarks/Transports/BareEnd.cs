@@ -64,7 +64,7 @@ internal sealed unsafe class BareEnd : IPacketSink, IDisposable
     private GCHandle _self;
     private SockAddr _local;
     private SockAddr _remote;
-    private TlsSession? _tls;
+    private GnuTlsSession? _tls;
     private nint _native;
     private long _stream = -1;
     private long _written;
@@ -104,7 +104,7 @@ internal sealed unsafe class BareEnd : IPacketSink, IDisposable
         var target = (IPEndPoint)options.EndPoint;
         var end = new BareEnd(role, inFlight, null, null, target);
         end._remote = SockAddr.From(target);
-        end._tls = TlsSession.CreateClient(options, "localhost", identity: null, ticket: null, ticketReceived: null);
+        end._tls = GnuTlsSession.CreateClient(options, "localhost", identity: null, ticket: null, ticketReceived: null);
         NgCid dcid, scid;
         ConnectionIds.Fill(&dcid, ConnectionIds.Length);
         ConnectionIds.Fill(&scid, ConnectionIds.Length);
@@ -147,7 +147,7 @@ internal sealed unsafe class BareEnd : IPacketSink, IDisposable
             }
 
             _remote = remote;
-            _tls = TlsSession.CreateServer(_listen!, ticketKeys: null);
+            _tls = GnuTlsSession.CreateServer(_listen!, ticketKeys: null);
             NgCid scid;
             ConnectionIds.Fill(&scid, ConnectionIds.Length);
             var parameters = Parameters(_listen!);

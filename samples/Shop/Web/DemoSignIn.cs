@@ -17,5 +17,5 @@ internal static class DemoSignIn
         ? Results.Problem("The name is missing.", statusCode: StatusCodes.Status400BadRequest)
         : Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.Name, visitor.Name), new(ClaimTypes.Role, "customer")], "Demo")));
 
-    private sealed record Visitor(string Name);
+    internal sealed record Visitor(string Name);
 }

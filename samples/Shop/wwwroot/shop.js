@@ -2,6 +2,7 @@ const form = /** @type {HTMLFormElement} */ (document.querySelector("form"));
 const products = /** @type {HTMLSelectElement} */ (form.querySelector("select"));
 const output = /** @type {HTMLOutputElement} */ (form.querySelector("output"));
 const giftSection = /** @type {HTMLElement} */ (document.querySelector("section"));
+const giftList = /** @type {HTMLUListElement} */ (giftSection.querySelector("ul"));
 const refreshMilliseconds = 1000;
 
 // The id stays the same until the shop has answered or the form changes, so a repeated request adds no second job.
@@ -31,10 +32,11 @@ async function call(method, args, verb = "POST") {
  * @returns {AsyncGenerator<any>}
  */
 async function* stream(method, args) {
-  const reader = (await call(method, args)).body.pipeThrough(new TextDecoderStream()).getReader();
+  const body = /** @type {ReadableStream<BufferSource>} */ ((await call(method, args)).body);
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = "", chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     const events = (rest + chunk.value).split("\n\n");
-    rest = events.pop();
+    rest = events.pop() ?? "";
     for (const event of events.filter(text => !text.startsWith(":"))) {
       const data = JSON.parse(event.slice(event.indexOf("data:") + 5));
       if (event.startsWith("event: error")) {
@@ -103,7 +105,7 @@ async function showGifts() {
   giftSection.hidden = gifts.length === 0;
   if (text !== shownGifts) {
     shownGifts = text;
-    giftSection.querySelector("ul").replaceChildren(...gifts.map(toListItem));
+    giftList.replaceChildren(...gifts.map(toListItem));
     await showProducts();
   }
 }

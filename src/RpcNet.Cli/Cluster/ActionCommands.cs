@@ -106,7 +106,7 @@ internal static class ActionCommands
 
             if (code != ExitCodes.Ok)
             {
-                await console.Error.WriteLineAsync($"rpcnet: {outcome}.").ConfigureAwait(false);
+                await console.Error.WriteLineAsync($"rpcnet: {outcome}.", CancellationToken.None).ConfigureAwait(false);
             }
 
             return code;

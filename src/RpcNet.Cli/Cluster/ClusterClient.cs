@@ -136,7 +136,8 @@ internal sealed class ClusterClient : IAsyncDisposable
                 continue;
             }
 
-            await _console.Error.WriteLineAsync($"rpcnet: {Address} no longer answers ({reason}). Asking {other}").ConfigureAwait(false);
+            await _console.Error.WriteLineAsync($"rpcnet: {Address} no longer answers ({reason}). Asking {other}", CancellationToken.None)
+                .ConfigureAwait(false);
             await _connection.DisposeAsync().ConfigureAwait(false);
             (_connection, Address) = (connection, other);
             return;

@@ -35,10 +35,11 @@ internal static class LastMemberWarning
             return;
         }
 
-        await console.Error.WriteLineAsync($"rpcnet: warning: {role.WarnOfLoss(member)}.").ConfigureAwait(false);
+        await console.Error.WriteLineAsync($"rpcnet: warning: {role.WarnOfLoss(member)}.", CancellationToken.None).ConfigureAwait(false);
         if (console.IsErrorTerminal && console.IsTerminal)
         {
-            await console.Error.WriteLineAsync($"Continuing in {Words.For(Grace)}. Press Ctrl+C to cancel.").ConfigureAwait(false);
+            await console.Error.WriteLineAsync($"Continuing in {Words.For(Grace)}. Press Ctrl+C to cancel.", CancellationToken.None)
+                .ConfigureAwait(false);
             await Task.Delay(Grace, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -70,7 +70,9 @@ internal sealed class ServerConnection : IAsyncDisposable
     {
         if (settings.Insecure)
         {
-            await console.Error.WriteLineAsync("rpcnet: --insecure: the server's certificate isn't checked. Anyone on the way can read and change the calls.").ConfigureAwait(false);
+            await console.Error.WriteLineAsync(
+                "rpcnet: --insecure: the server's certificate isn't checked. Anyone on the way can read and change the calls.",
+                CancellationToken.None).ConfigureAwait(false);
         }
 
         // Creating the channel says what's wrong with a malformed target.

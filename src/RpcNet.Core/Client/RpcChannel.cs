@@ -249,7 +249,8 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         }
         else
         {
-            endpoints.Follow(Target.Resolver ?? new DnsResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);
+            endpoints.Follow(
+                Target.Resolver ?? new HostNameResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);
         }
 
         var selector = endpoints.CreateSelector(Target.Name);

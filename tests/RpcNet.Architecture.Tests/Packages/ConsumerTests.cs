@@ -16,11 +16,11 @@ public sealed class ConsumerTests(PackagesTests.PackagesFixture packages) : ICla
 
     [Theory]
     [TierData(Tier.Nightly, "RpcNet.Abstractions", "netstandard2.0")]
-    [TierData(Tier.Nightly, "RpcNet.Abstractions", "net8.0;net10.0")]
+    [TierData(Tier.Nightly, "RpcNet.Abstractions", "net8.0;net11.0")]
     [InlineData("RpcNet.Hosting", "net8.0")]
     [TierData(Tier.Nightly, "RpcNet.Transports.Ngtcp2", "net9.0")]
     public async Task OlderFramework_GetsOneError(string package, string frameworks) =>
-        Assert.Matches($"^error NU1202: Package {package} .* supports: net10.0", Assert.Single(await BuildAsync(Create("cs", Contract, frameworks, package))));
+        Assert.Matches($"^error NU1202: Package {package} .* supports: net11.0", Assert.Single(await BuildAsync(Create("cs", Contract, frameworks, package))));
 
     [Theory]
     [TierData(Tier.Nightly, "fs", "namespace N\n[<RpcNet.RpcService(\"a\")>]\ntype IA =\n    abstract A: unit -> System.Threading.Tasks.Task")]
@@ -42,7 +42,7 @@ public sealed class ConsumerTests(PackagesTests.PackagesFixture packages) : ICla
         return [.. Regex.Matches(output, @"\b(warning|error) \w*:.*").Select(static match => match.Value).Distinct()];
     }
 
-    private string Create(string language, string source, string frameworks = "net10.0", string package = "RpcNet.Abstractions", string items = "")
+    private string Create(string language, string source, string frameworks = "net11.0", string package = "RpcNet.Abstractions", string items = "")
     {
         var folder = Directory.CreateDirectory(Path.Combine(_root, language)).FullName;
         var project = Path.Combine(folder, $"{language}.{language}proj");

@@ -33,14 +33,14 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         Assert.StartsWith("https://", repository.Attribute("url")!.Value);
         Assert.Equal(40, repository.Attribute("commit")!.Value.Length);
         Assert.All(
-            ["README.md", "icon.png", $"lib/net10.0/{name}.dll", $"lib/net10.0/{name}.xml"],
+            ["README.md", "icon.png", $"lib/net11.0/{name}.dll", $"lib/net11.0/{name}.xml"],
             path => Assert.True(package.GetEntry(path) is { Length: > 0 }, $"{name} has no {path}"));
         Assert.DoesNotContain(package.Entries, static e => e.FullName.EndsWith(".pdb", StringComparison.Ordinal));
 
         // One asset without a framework would let an older project restore the package.
         Assert.All(
             package.Entries.Where(static e => e.FullName.StartsWith("build", StringComparison.Ordinal) || e.FullName.StartsWith("contentFiles", StringComparison.Ordinal)),
-            static e => Assert.Contains("/net10.0/", e.FullName));
+            static e => Assert.Contains("/net11.0/", e.FullName));
     }
 
     [Theory]
@@ -49,11 +49,11 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     public void Library_ItsSymbols_LeadToTheSourcesAndAreTheSameOnEveryMachine(string name)
     {
         using var package = packages.Open(name, "nupkg");
-        using var library = new PEReader(new MemoryStream(Bytes(package, $"lib/net10.0/{name}.dll")));
+        using var library = new PEReader(new MemoryStream(Bytes(package, $"lib/net11.0/{name}.dll")));
         Assert.Contains(library.ReadDebugDirectory(), static e => e.Type == DebugDirectoryEntryType.Reproducible);
 
         using var symbols = packages.Open(name, "snupkg");
-        using var provider = MetadataReaderProvider.FromPortablePdbStream(new MemoryStream(Bytes(symbols, $"lib/net10.0/{name}.pdb")));
+        using var provider = MetadataReaderProvider.FromPortablePdbStream(new MemoryStream(Bytes(symbols, $"lib/net11.0/{name}.pdb")));
         var reader = provider.GetMetadataReader();
         var link = reader.CustomDebugInformation.Select(reader.GetCustomDebugInformation).Single(i => reader.GetGuid(i.Kind) == SourceLinkKind);
         Assert.Contains("\"/_/*\":\"https://", Encoding.UTF8.GetString(reader.GetBlobBytes(link.Value)));
@@ -71,8 +71,8 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     public void LibraryOfEveryHost_ItsPackage_HasNativeCodeForLinuxOnly(string name)
     {
         using var package = packages.Open(name, "nupkg");
-        using var portable = new PEReader(new MemoryStream(Bytes(package, $"lib/net10.0/{name}.dll")));
-        using var precompiled = new PEReader(new MemoryStream(Bytes(package, $"runtimes/linux-x64/lib/net10.0/{name}.dll")));
+        using var portable = new PEReader(new MemoryStream(Bytes(package, $"lib/net11.0/{name}.dll")));
+        using var precompiled = new PEReader(new MemoryStream(Bytes(package, $"runtimes/linux-x64/lib/net11.0/{name}.dll")));
         Assert.Equal(0, portable.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
         Assert.NotEqual(0, precompiled.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
         Assert.Equal(ModuleId(portable.GetMetadataReader()), ModuleId(precompiled.GetMetadataReader()));
@@ -108,16 +108,16 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         Assert.NotNull(package.GetEntry("appsettings.schema.json"));
         Assert.Contains(
             "<JsonSchemaSegment Include=\"$(MSBuildThisFileDirectory)../../appsettings.schema.json\"",
-            Encoding.UTF8.GetString(Bytes(package, "buildTransitive/net10.0/RpcNet.Hosting.targets")));
+            Encoding.UTF8.GetString(Bytes(package, "buildTransitive/net11.0/RpcNet.Hosting.targets")));
     }
 
     [Fact]
     public void Cli_IsATool()
     {
         using var package = packages.Open("RpcNet.Cli", "nupkg");
-        Assert.Contains("<Command Name=\"rpcnet\"", Encoding.UTF8.GetString(Bytes(package, "tools/net10.0/any/DotnetToolSettings.xml")));
-        Assert.NotNull(package.GetEntry("tools/net10.0/any/rpcnet.dll"));
-        Assert.NotNull(package.GetEntry("tools/net10.0/any/runtimes/linux-x64/native/libngtcp2.so.16"));
+        Assert.Contains("<Command Name=\"rpcnet\"", Encoding.UTF8.GetString(Bytes(package, "tools/net11.0/any/DotnetToolSettings.xml")));
+        Assert.NotNull(package.GetEntry("tools/net11.0/any/rpcnet.dll"));
+        Assert.NotNull(package.GetEntry("tools/net11.0/any/runtimes/linux-x64/native/libngtcp2.so.16"));
     }
 
     private static byte[] Bytes(ZipArchive package, string path)

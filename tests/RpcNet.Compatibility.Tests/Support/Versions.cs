@@ -12,7 +12,7 @@ public sealed class Versions : IDisposable
 
     public Versions()
     {
-        Rebuilt = new Installation(Repository.Root, GetBinaries(Repository.Root), _scratch);
+        Rebuilt = new Installation(Repository.Root, GetBinaries(root: null), _scratch);
         _release = new(InstallAsync);
     }
 
@@ -48,7 +48,7 @@ public sealed class Versions : IDisposable
 
     public void Dispose() => _scratch.Delete(recursive: true);
 
-    private static string GetBinaries(string root) => Repository.Binaries(Repository.Assets, Installation.App, root);
+    private static string GetBinaries(string? root) => Repository.Binaries(Repository.Assets, Installation.App, root);
 
     private async Task<Release> InstallAsync()
     {

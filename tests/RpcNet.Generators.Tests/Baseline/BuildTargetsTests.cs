@@ -34,7 +34,7 @@ public sealed class BuildTargetsTests : IDisposable
     public async Task File_ByDefault_IsKeptLikeALockFile()
     {
         var file = Path.Combine(_root, "App", "rpc.contract.json");
-        var assembly = Path.Combine(_root, "App/obj/Debug/net10.0/App.dll");
+        var assembly = Path.Combine(_root, "App/obj/Debug/net11.0/App.dll");
         WriteProject("App", "<PropertyGroup><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>");
         WriteContract("int", "App");
         Assert.Equal("", await BuildAsync([]));
@@ -80,7 +80,7 @@ public sealed class BuildTargetsTests : IDisposable
         File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_root, name)).FullName, name + ".csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <Import Project="{targets}/*.props" />
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
               <ItemGroup>
                 <Reference Include="{binaries}RpcNet.Abstractions.dll;{binaries}PolyType.dll;{binaries}Nerdbank.MessagePack.dll" />
                 <Analyzer Include="{binaries}RpcNet.Generators.dll" />

@@ -66,7 +66,7 @@ public sealed class DotnetWatchTests : IDisposable
 
     private void WriteProjects()
     {
-        const string Framework = "<TargetFramework>net10.0</TargetFramework>";
+        const string Framework = "<TargetFramework>net11.0</TargetFramework>";
         var binaries = AppContext.BaseDirectory;
         var package = $"""
             <ItemGroup>
@@ -77,7 +77,7 @@ public sealed class DotnetWatchTests : IDisposable
             """;
 
         // The contracts reach the domain only through another project, and must choose its framework.
-        WriteProject("Domain", EditedProgram.Domain, "<TargetFrameworks>net10.0</TargetFrameworks>", "");
+        WriteProject("Domain", EditedProgram.Domain, "<TargetFrameworks>net11.0</TargetFrameworks>", "");
         WriteProject("Between", "", Framework, Reference("Domain"));
         WriteProject("Contracts", EditedProgram.Contracts, Framework, Reference("Between") + package);
         WriteProject("App", Program, Framework + "<OutputType>Exe</OutputType>", Reference("Contracts") + package);

@@ -50,7 +50,7 @@ internal static class Packages
         await File.WriteAllTextAsync(Path.Combine(folder, "Libraries.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <EnableDynamicLoading>true</EnableDynamicLoading>
                 <NuGetAudit>false</NuGetAudit>
               </PropertyGroup>

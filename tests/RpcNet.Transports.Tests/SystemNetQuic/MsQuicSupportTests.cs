@@ -10,12 +10,12 @@ namespace RpcNet.Transports.Tests.SystemNetQuic;
 public sealed class MsQuicSupportTests
 {
     [Theory]
-    [InlineData("2.5.10", 10, true, true)]
+    [InlineData("2.5.10", 11, true, true)]
     [InlineData("2.7.0", 11, true, true)]
     [InlineData("2.5.10", 12, true, false)]
-    [InlineData("2.5.10", 10, false, false)]
-    [InlineData("3.0.0", 10, true, false)]
-    [InlineData(null, 10, true, false)]
+    [InlineData("2.5.10", 11, false, false)]
+    [InlineData("3.0.0", 11, true, false)]
+    [InlineData(null, 11, true, false)]
     public void PrivateMembers_AreUsedOnlyWithCheckedVersions(string? library, int runtime, bool exist, bool areUsed)
     {
         var support = new MsQuicSupport(Parse(library), runtime, exist);
@@ -33,7 +33,7 @@ public sealed class MsQuicSupportTests
     [InlineData(null, false, false)]
     public void PrivateParameters_AreUsedOnlyWithCheckedVersions(string? library, bool hasPadding, bool hasFeatures)
     {
-        var support = new MsQuicSupport(Parse(library), Runtime: 10, HasMembers: true);
+        var support = new MsQuicSupport(Parse(library), Runtime: 11, HasMembers: true);
 
         Assert.Equal((hasPadding, hasFeatures), (support.HasPingPadding, support.HasDatapathFeatures));
         Assert.Equal(hasPadding, support.Limitation is null);

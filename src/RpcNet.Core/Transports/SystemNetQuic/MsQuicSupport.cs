@@ -53,7 +53,7 @@ internal sealed record MsQuicSupport(Version? Library, int Runtime, bool HasMemb
 
     public string LibraryName => Library?.ToString() ?? "(unknown version)";
 
-    private bool IsRuntimeChecked => Runtime is 10 or 11 && HasMembers;
+    private bool IsRuntimeChecked => Runtime == 11 && HasMembers;
 
     private static MsQuicSupport Detect()
     {

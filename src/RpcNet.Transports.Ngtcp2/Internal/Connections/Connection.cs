@@ -197,7 +197,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
 
     /// <summary>Creates the connection in libngtcp2.</summary>
     /// <exception cref="TransportException">libngtcp2 refused. The connection is freed.</exception>
-    public unsafe void Start(TlsSession session, NgCid* dcid, NgCid* scid, uint version, NgSettings* settings, NgTransportParams* parameters)
+    public unsafe void Start(GnuTlsSession session, NgCid* dcid, NgCid* scid, uint version, NgSettings* settings, NgTransportParams* parameters)
     {
         Loop.AddConnection(this);
         Owner.OnStarted();

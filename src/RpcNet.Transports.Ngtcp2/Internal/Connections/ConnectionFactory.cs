@@ -32,7 +32,7 @@ internal static unsafe class ConnectionFactory
         var identity = options.Tls.SelectIdentity?.Invoke();
         var key = ResumptionKey.For(options, connection.RemoteEndPoint, targetHost, identity);
         var (ticket, token) = cache.Take(key);
-        var session = TlsSession.CreateClient(options, targetHost, identity, ticket, cache.IsEnabled ? TicketReceived : null);
+        var session = GnuTlsSession.CreateClient(options, targetHost, identity, ticket, cache.IsEnabled ? TicketReceived : null);
         connection.Handshake.WantsTicket = cache.IsEnabled;
         connection.Handshake.TokenReceived = cache.IsEnabled ? received => cache.AddToken(key, received) : null;
         void TicketReceived(byte[] received)
@@ -73,7 +73,7 @@ internal static unsafe class ConnectionFactory
         var connection = new Connection(shard, socket: null, owner, options, in local, in remote, targetHost: null) { Proof = proof };
         NgCid scid;
         owner.NewId(&scid, connection);
-        var session = TlsSession.CreateServer(options, ticketKeys);
+        var session = GnuTlsSession.CreateServer(options, ticketKeys);
         var settings = Settings(connection);
         var parameters = TransportParams(connection);
         parameters.OriginalDcidPresent = 1;

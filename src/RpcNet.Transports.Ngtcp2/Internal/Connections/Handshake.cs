@@ -23,7 +23,7 @@ internal sealed unsafe class Handshake
     private readonly Connection _connection;
     private readonly ConnectionOwner _owner;
     private readonly string? _targetHost;
-    private TlsSession? _session;
+    private GnuTlsSession? _session;
     private string? _sizeRefusal;
     private int _chainBytes;
 
@@ -93,7 +93,7 @@ internal sealed unsafe class Handshake
     }
 
     /// <summary>Takes the session over, and frees it once it isn't needed any more.</summary>
-    public void Use(TlsSession session) => _session = session;
+    public void Use(GnuTlsSession session) => _session = session;
 
     /// <summary>Validates the peer's certificate and passes the result to <see cref="Connection.OnPeerValidated"/>.</summary>
     public void ValidatePeer()

@@ -203,6 +203,7 @@ public sealed class OldJsonRows
 /// <summary>An error's data is limited like metadata, so only very large objects reach the limit.</summary>
 public sealed class HugeRow
 {
+    [System.Runtime.Serialization.IgnoreDataMember]
     private readonly byte[] _room = new byte[50_000];
 
     public int Id { get; set; }
@@ -253,7 +254,9 @@ public sealed class Ordinary
 
     public byte[]? Bytes { get; set; }
 
+#pragma warning disable RPCNET036 // The tests send only scalars.
     public List<object>? Untyped { get; set; }
+#pragma warning restore RPCNET036
 
     public JsonElement? Element { get; set; }
 

@@ -5,7 +5,7 @@ using RpcNet.Transports;
 namespace RpcNet.Resolvers;
 
 /// <summary>Follows the addresses of a host name.</summary>
-internal sealed class DnsResolver(DnsEndPoint name, ITransport transport, TimeProvider time) : IRpcResolver
+internal sealed class HostNameResolver(DnsEndPoint name, ITransport transport, TimeProvider time) : IRpcResolver
 {
     /// <summary>The system's resolver doesn't report how long a record is valid, so the interval is fixed.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);

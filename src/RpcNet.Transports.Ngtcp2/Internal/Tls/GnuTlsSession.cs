@@ -12,7 +12,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Tls;
 /// The GnuTLS session of one connection. It must be freed after the connection in libngtcp2, since the crypto library finds the connection
 /// through it. I/O thread only.
 /// </summary>
-internal sealed unsafe class TlsSession
+internal sealed unsafe class GnuTlsSession
 {
     // Enough for a ticket with a long chain of certificates. Larger tickets are not used.
     private const int MaxTicket = 32 << 10;
@@ -32,7 +32,7 @@ internal sealed unsafe class TlsSession
         public nint Owner;
     }
 
-    private TlsSession(uint flags, TlsServerOptions? server, TicketKeys? ticketKeys, Action<byte[]>? ticketReceived)
+    private GnuTlsSession(uint flags, TlsServerOptions? server, TicketKeys? ticketKeys, Action<byte[]>? ticketReceived)
     {
         _server = server;
         _ticketKeys = ticketKeys;
@@ -57,10 +57,10 @@ internal sealed unsafe class TlsSession
 
     /// <param name="options">The listener's options.</param>
     /// <param name="ticketKeys">The keys of session tickets; null turns resumption off.</param>
-    public static TlsSession CreateServer(TransportListenerOptions options, TicketKeys? ticketKeys)
+    public static GnuTlsSession CreateServer(TransportListenerOptions options, TicketKeys? ticketKeys)
     {
         // SendTicket sends one when the client is accepted.
-        var result = new TlsSession(GnuTls.FlagServer | GnuTls.FlagNoAutoSendTicket, options.Tls, ticketKeys, ticketReceived: null);
+        var result = new GnuTlsSession(GnuTls.FlagServer | GnuTls.FlagNoAutoSendTicket, options.Tls, ticketKeys, ticketReceived: null);
         try
         {
             result.Configure(options.ApplicationProtocols, GnuTls.AlpnMandatory);
@@ -86,11 +86,11 @@ internal sealed unsafe class TlsSession
     /// <param name="identity">The client's certificate, or null.</param>
     /// <param name="ticket">An earlier session to resume, or null.</param>
     /// <param name="ticketReceived">Receives each ticket of the server, on the I/O thread; null ignores tickets.</param>
-    public static TlsSession CreateClient(
+    public static GnuTlsSession CreateClient(
         TransportConnectOptions options, string targetHost, TlsIdentity? identity, byte[]? ticket, Action<byte[]>? ticketReceived)
     {
         const uint flags = GnuTls.FlagClient | GnuTls.FlagForceClientCertificate | GnuTls.FlagKeyShareTop;
-        var result = new TlsSession(flags, server: null, ticketKeys: null, ticketReceived);
+        var result = new GnuTlsSession(flags, server: null, ticketKeys: null, ticketReceived);
         try
         {
             result.Configure(options.ApplicationProtocols, GnuTls.AlpnMandatory);
@@ -266,8 +266,8 @@ internal sealed unsafe class TlsSession
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static nint GetConnection(NgCryptoConnRef* reference) => reference->UserData;
 
-    private static TlsSession Of(nint session) =>
-        (TlsSession)GCHandle.FromIntPtr(((Reference*)GnuTls.SessionGetPointer(session))->Owner).Target!;
+    private static GnuTlsSession Of(nint session) =>
+        (GnuTlsSession)GCHandle.FromIntPtr(((Reference*)GnuTls.SessionGetPointer(session))->Owner).Target!;
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int OnTicket(nint session, uint type, uint when, uint incoming, GnuTlsDatum* message)
@@ -289,7 +289,7 @@ internal sealed unsafe class TlsSession
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int OnClientHello(nint session)
     {
-        TlsSession? owner = null;
+        GnuTlsSession? owner = null;
         try
         {
             owner = Of(session);
