@@ -57,7 +57,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         var payload = Scratch.Rent();
         try
         {
-            var (length, _) = Context!.WriteResponse(Serializer, payload, PayloadCompression.None, exchange.Limits.MaxBytes);
+            var (length, _) = Context!.WriteResponse(Serializer, payload, PayloadCompression.None, exchange.Limits.MaxResultBytes);
             exchange.Limits.CheckResult(length);
             if (payload.Count > OutsideMemory.SmallBytes)
             {

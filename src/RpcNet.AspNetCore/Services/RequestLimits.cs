@@ -13,15 +13,18 @@ internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memor
 
     public ExpansionLimit Expansion => new(MaxBytes, Setting);
 
+    /// <summary>A result may be as large in MessagePack as an expanded request. Only this server has to hold it.</summary>
+    public int MaxResultBytes => (int)Expansion.MaxPayloadBytes;
+
     private string Setting => field ??= $"{settings.Section}:Server:MaxMessageBytes";
 
     /// <param name="length">The length of a result or an item in MessagePack, as for a client of RpcNet.</param>
     /// <exception cref="RpcFaultException">ResourceExhausted: it's too large.</exception>
     public void CheckResult(int length)
     {
-        if (length > MaxBytes)
+        if (length > MaxResultBytes)
         {
-            var message = $"The result is too large, and this server sends at most {MaxBytes} bytes ({Setting}).";
+            var message = $"The result is too large, and this server sends at most {MaxResultBytes} bytes. The limit depends on {Setting}.";
             throw new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { Origin = FaultOrigin.Local, PublicMessage = message };
         }
     }

@@ -257,7 +257,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             }
             else
             {
-                var written = PayloadCompression.None.Write(marshaller, MessagePackRpcSerializer.Default, payload, item, limits.MaxBytes);
+                var written = PayloadCompression.None.Write(
+                    marshaller, MessagePackRpcSerializer.Default, payload, item, limits.MaxResultBytes);
                 limits.CheckResult(written.Length);
             }
 

@@ -96,7 +96,7 @@ public sealed class MemoryBudgetTests
     public async Task Response_ThatNobodyReads_IsHeldOnce()
     {
         const int Length = 8_500_000;
-        await using var rig = await Rig.StartAsync(Door.HttpLocal, maxMessageBytes: 2 * Length);
+        await using var rig = await Rig.StartAsync(Door.HttpLocal);
 
         using var unread = await rig.TryOpenAsync("List", Length);
 
@@ -230,19 +230,12 @@ public sealed class MemoryBudgetTests
 
         public Script Script => deployment.Script;
 
-        public static async Task<Rig> StartAsync(Door door, int maxMessageBytes = 4 << 20)
+        public static async Task<Rig> StartAsync(Door door)
         {
             var deployment = await new Deployment
             {
                 Serve = static rpc => rpc.AddService<IContract, Contract>().AddService<IBulk, Bulk>().AddGrpcService<GrpcProbe>(),
-                ConfigureWorker = builder =>
-                {
-                    builder.Configuration["RpcNet:Server:MaxMessageBytes"] = $"{maxMessageBytes}";
-                    if (door == Door.HttpLocal)
-                    {
-                        SetBudget(builder);
-                    }
-                },
+                ConfigureWorker = door == Door.HttpLocal ? SetBudget : null,
                 MapWorker = Map,
                 ConfigureFront = static builder =>
                 {

@@ -63,17 +63,22 @@ public sealed class WritingLimitTests
         var site = isForwarded ? rows.Deployment.Front : rows.Deployment.Worker;
         Task<(int Status, string Body)> PostAsync(int count) =>
             ShelfFixture.PostAsync(site, method, $$"""{"order":{"member":"Strings","count":{{count}} } }""", "limits.v1.Rows");
-        Assert.Equal(200, (await PostAsync(Below)).Status);
+
+        // A forwarded result is a message of a channel.
+        var factor = isForwarded ? 1 : 5;
+        var (status, whole) = await PostAsync(factor * Below);
+        Assert.Equal(200, status);
+        Assert.InRange(whole.Length, factor * Below * 1000, factor * Above * 1000);
         var before = GC.GetTotalAllocatedBytes();
 
         var (_, body) = await PostAsync(Huge);
 
-        Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, MaxMebibytes << 20);
+        Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, (isForwarded ? MaxMebibytes : 2 * MaxMebibytes) << 20);
         Assert.Contains(nameof(RpcStatusCode.ResourceExhausted), body);
-        Assert.Contains(nameof(RpcStatusCode.ResourceExhausted), (await PostAsync(Above)).Body);
+        Assert.Contains(nameof(RpcStatusCode.ResourceExhausted), (await PostAsync(factor * Above)).Body);
 
         // Outside callers don't learn the settings.
-        Assert.Contains(site.Log.Entries, static entry => $"{entry}".Contains($"at most {Limit}"));
+        Assert.Contains(site.Log.Entries, entry => $"{entry}".Contains($"at most {factor * Limit}"));
     }
 
     [Fact]
