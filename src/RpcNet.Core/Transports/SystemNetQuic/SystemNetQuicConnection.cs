@@ -123,7 +123,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         ThrowIfClosed();
         try
         {
-            return new SystemNetQuicStream(this, await _inbound.Reader.TakeAsync(cancellationToken).ConfigureAwait(false));
+            return new SystemNetQuicStream(this, await _inbound.Reader.ReadAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (ChannelClosedException)
         {

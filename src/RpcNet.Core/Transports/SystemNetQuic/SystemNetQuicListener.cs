@@ -64,7 +64,7 @@ internal sealed class SystemNetQuicListener : ITransportListener
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await _ready.Reader.TakeAsync(cancellationToken).ConfigureAwait(false);
+            return await _ready.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ChannelClosedException e) when (e.InnerException is { } failure)
         {

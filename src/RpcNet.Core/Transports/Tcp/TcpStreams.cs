@@ -59,7 +59,7 @@ internal sealed class TcpStreams
         TcpStream stream;
         try
         {
-            stream = await _inbound.Reader.TakeAsync(cancellationToken).ConfigureAwait(false);
+            stream = await _inbound.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {
