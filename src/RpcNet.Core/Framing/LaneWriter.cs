@@ -139,8 +139,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
             }
             catch (OutOfMemoryException e)
             {
-                Abort(e);
-                Report(e);
+                Break(e);
                 return;
             }
 
@@ -176,6 +175,13 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
         {
             return ticket == FrameTicket.Refused || ticket.Batch == _batch;
         }
+    }
+
+    /// <summary>Fails the lane, and with it the connection, because memory has run out.</summary>
+    public void Break(OutOfMemoryException cause)
+    {
+        Abort(cause);
+        Report(cause);
     }
 
     /// <summary>Stops sending. After this, the result of <see cref="IsUnsent"/> doesn't change any more.</summary>

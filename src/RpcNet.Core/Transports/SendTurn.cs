@@ -31,21 +31,13 @@ internal sealed class SendTurn : IThreadPoolWorkItem
             return;
         }
 
-        try
+        // One setting of the timer serves all turns until it fires.
+        if (!Interlocked.Exchange(ref _isTimerSet, true))
         {
-            // One setting of the timer serves all turns until it fires.
-            if (!Interlocked.Exchange(ref _isTimerSet, true))
-            {
-                _timer.Set(s_longestWait);
-            }
+            _timer.Set(s_longestWait);
+        }
 
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        }
-        catch (OutOfMemoryException)
-        {
-            _isTimerSet = false;
-            Execute();
-        }
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     public void Execute()

@@ -35,51 +35,20 @@ internal sealed unsafe class Chunk
 }
 
 /// <summary>A bounded pool of chunks, shared by all connections of a loop.</summary>
-internal sealed class ChunkPool
+/// <param name="sharers">The number of pools that together may keep 1/32 of the memory budget.</param>
+internal sealed class ChunkPool(int sharers = 1)
 {
-    /// <summary>Kept for when a chunk can't be allocated, because a lane without one would fail its whole connection.</summary>
-    private const int Spares = 8;
-
     /// <summary>16 MiB, or less in a small container.</summary>
-    private readonly long _retained;
+    private readonly long _retained = Math.Clamp(MemoryBudget.Process.LargestLimit / 32 / sharers / Chunk.Size, 8, 2048);
 
     private readonly Lock _gate = new();
     private Chunk? _free;
     private int _count;
 
-    /// <param name="sharers">The number of pools that together may keep 1/32 of the memory budget.</param>
-    public ChunkPool(int sharers = 1)
-    {
-        _retained = Math.Min(2048, Spares + (MemoryBudget.Process.LargestLimit / 32 / sharers / Chunk.Size));
-        try
-        {
-            for (var i = 0; i < Spares; i++)
-            {
-                Return(new Chunk());
-            }
-        }
-        catch (OutOfMemoryException)
-        {
-            // The first chunks that are returned become the spares.
-        }
-    }
-
     public Chunk Rent()
     {
-        try
-        {
-            StreamMemory.OnAllocating(Chunk.Size);
-            return TryTake(keep: Spares) ?? new Chunk();
-        }
-        catch (OutOfMemoryException)
-        {
-            if (TryTake(keep: 0) is { } spare)
-            {
-                return spare;
-            }
-
-            throw;
-        }
+        StreamMemory.OnAllocating(Chunk.Size);
+        return TryTake() ?? new Chunk();
     }
 
     public void Return(Chunk chunk)
@@ -106,16 +75,15 @@ internal sealed class ChunkPool
         }
     }
 
-    private Chunk? TryTake(int keep)
+    private Chunk? TryTake()
     {
         lock (_gate)
         {
-            if (_count <= keep)
+            if (_free is not { } chunk)
             {
                 return null;
             }
 
-            var chunk = _free!;
             _free = chunk.Next;
             _count--;
             chunk.Next = null;

@@ -99,9 +99,9 @@ internal sealed class ConnectionStreams
             stream.NextRequest = head;
         }
         while (Interlocked.CompareExchange(ref _requests, stream, head) != head);
-        if (stream.SharesPackets && TryGetTurn() is { } turn)
+        if (stream.SharesPackets)
         {
-            turn.Request();
+            GetTurn().Request();
         }
         else
         {
@@ -278,16 +278,9 @@ internal sealed class ConnectionStreams
     }
 
     // Two threads may each create one, which only costs a packet.
-    private SendTurn? TryGetTurn()
+    private SendTurn GetTurn()
     {
-        try
-        {
-            return _turn ??= new SendTurn(_connection.RequestAttention, PostRequests, TimeProvider.System);
-        }
-        catch (OutOfMemoryException)
-        {
-            return null;
-        }
+        return _turn ??= new SendTurn(_connection.RequestAttention, PostRequests, TimeProvider.System);
 
         // Sending can run a logger, which the timer's thread must not.
         void PostRequests() => _connection.Shard.Post(_connection.RequestAttention);

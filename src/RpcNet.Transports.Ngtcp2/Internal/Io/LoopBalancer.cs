@@ -24,17 +24,9 @@ internal sealed class LoopBalancer(LoopGroup group, ILogger logger)
     /// <summary>Starts balancing, unless it's running. Any thread.</summary>
     public void Start()
     {
-        try
+        if (!Interlocked.Exchange(ref _isRunning, true))
         {
-            if (!Interlocked.Exchange(ref _isRunning, true))
-            {
-                _ = RunAsync();
-            }
-        }
-        catch (OutOfMemoryException)
-        {
-            // The next crowded period tries again.
-            Volatile.Write(ref _isRunning, false);
+            _ = RunAsync();
         }
     }
 
@@ -52,10 +44,6 @@ internal sealed class LoopBalancer(LoopGroup group, ILogger logger)
             }
 
             await group.GatherAsync().ConfigureAwait(false);
-        }
-        catch (OutOfMemoryException)
-        {
-            // The connections work where they are, and the next crowded period starts again.
         }
         finally
         {
