@@ -1,10 +1,9 @@
-using System.Diagnostics;
 using RpcNet.Compatibility.Tests.Support;
 using RpcNet.Transports;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>The working tree's libraries run on the next .NET, with the newest versions of the packages that they use.</summary>
+/// <summary>The working tree's libraries run with the newest versions of the packages that they use.</summary>
 [Tier(Tier.Nightly)]
 public sealed class NewestVersionsTests(Versions versions)
 {
@@ -12,17 +11,6 @@ public sealed class NewestVersionsTests(Versions versions)
     private const int MsQuicUnchecked = 1208;
 
     private static readonly Lazy<Task<string>> s_binaries = new(BuildAsync);
-
-    [Theory]
-    [InlineData("System.Private.CoreLib.dll")]
-    [InlineData("Microsoft.AspNetCore.OpenApi.dll")]
-    [InlineData("Microsoft.Extensions.Hosting.dll")]
-    public async Task Program_HasTheNextMajorVersion(string library)
-    {
-        var file = Path.Combine((await InstallAsync()).Binaries, library);
-
-        Assert.True(FileVersionInfo.GetVersionInfo(file).FileMajorPart > Environment.Version.Major);
-    }
 
     [Theory]
     [InlineData("cluster", "call")]
@@ -43,7 +31,7 @@ public sealed class NewestVersionsTests(Versions versions)
     [InlineData("Auto")]
     [InlineData("SystemNetQuic")]
     [InlineData("Tcp")]
-    public async Task Cluster_OfBothRuntimes_SharesASingletonATopicAndACache(string engine)
+    public async Task Cluster_OfBothBuilds_SharesASingletonATopicAndACache(string engine)
     {
         Assert.SkipWhen(engine == "SystemNetQuic" && !SystemNetQuicTransport.IsSupported, "The test needs msquic.");
         var newest = await InstallAsync();
@@ -81,5 +69,5 @@ public sealed class NewestVersionsTests(Versions versions)
         return Path.Combine(Repository.Root, "artifacts", "newest");
     }
 
-    private async Task<Installation> InstallAsync() => versions.Rebuilt.WithOwnRuntime(await s_binaries.Value);
+    private async Task<Installation> InstallAsync() => versions.Rebuilt.WithBinaries(await s_binaries.Value);
 }

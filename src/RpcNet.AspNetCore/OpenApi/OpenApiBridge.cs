@@ -103,6 +103,6 @@ internal sealed partial class OpenApiBridge(string service, ILogger logger)
         6004,
         LogLevel.Warning,
         "The OpenAPI document lacks the schemas of {Service}, because RpcNet can't use Microsoft.AspNetCore.OpenApi "
-        + "{Version}. Use version 10 or 11 of that package, or update RpcNet")]
+        + "{Version}. Use version 11 of that package, or update RpcNet")]
     private static partial void LogSchemasOmitted(ILogger logger, string service, Version? version, Exception exception);
 }

@@ -38,7 +38,8 @@ public sealed class RpcNetServerOptions
 
     /// <summary>
     /// The largest request in bytes, or item of a request's stream, that a server accepts. Raise it for large uploads. The largest response is
-    /// a setting of the client: RpcNet:Clients:&lt;name&gt;:MaxResponseBytes.
+    /// a setting of the client: RpcNet:Clients:&lt;name&gt;:MaxResponseBytes. A request's objects may take 16 times this size, and a
+    /// result over HTTP five times.
     /// </summary>
     /// <value>1,024 … 1,073,741,824; default 4,194,304.</value>
     [AllowedRange(1024, 1_073_741_824)]

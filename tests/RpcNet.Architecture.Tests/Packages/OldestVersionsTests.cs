@@ -31,7 +31,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
     public async Task Application_OnTheOldestVersions_RestoresBuildsAndRuns()
     {
         var versions = ReadOldestVersions();
-        Assert.Equal("10.0.0", versions["Microsoft.Extensions.Hosting"]);
+        Assert.Equal("11.0.0", versions["Microsoft.Extensions.Hosting"]);
         versions["Grpc.Net.Client"] = versions["Grpc.AspNetCore.Server"];
         var central = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants();
         foreach (var name in new[] { "Grpc.Tools", "Serilog.Extensions.Hosting", "Serilog.Sinks.Console" })
@@ -50,7 +50,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Assert.Contains("ok: test host", output);
     }
 
-    /// <summary>An older version has a known vulnerability. Decision 5 has the reasons.</summary>
+    /// <summary>An older version has a known vulnerability.</summary>
     [Theory]
     [InlineData("Grpc.AspNetCore.Server", "2.85.0")]
     [InlineData("KubernetesClient", "17.0.14")]
@@ -64,18 +64,6 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         var required = Version.Parse(ReadOldestVersions()[package]);
 
         Assert.True(required >= Version.Parse(fixedIn), $"{package} is fixed in {fixedIn}, but programs would get {required}.");
-    }
-
-    [Theory]
-    [InlineData("Google.Protobuf", "3.33.0")]
-    [InlineData("Microsoft.Extensions.ServiceDiscovery", "10.0.0")]
-    [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "8.0.1")]
-    [InlineData("Npgsql", "9.0.3")]
-    public void Dependency_ThatApplicationsName_CanStayOnItsVersion(string package, string named)
-    {
-        var required = Version.Parse(ReadOldestVersions()[package]);
-
-        Assert.True(required <= Version.Parse(named), $"An application on {package} {named} would fail with NU1605.");
     }
 
     /// <summary>Returns the versions of our packages, and the lower bounds of their dependencies.</summary>

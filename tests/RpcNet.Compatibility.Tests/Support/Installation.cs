@@ -17,10 +17,8 @@ public sealed class Installation(string sources, string binaries, DirectoryInfo 
 
     public string Binaries => binaries;
 
-    private string[] Command { get; init; } = ["dotnet", Path.Combine(binaries, $"{App}.dll")];
-
-    /// <summary>Returns a self-contained build of the same sources.</summary>
-    public Installation WithOwnRuntime(string folder) => new(sources, folder, scratch) { Command = [Path.Combine(folder, App)] };
+    /// <summary>Returns another build of the same sources.</summary>
+    public Installation WithBinaries(string folder) => new(sources, folder, scratch);
 
     public string CreateFolder() => scratch.CreateSubdirectory(Path.GetRandomFileName()).FullName;
 
@@ -36,7 +34,8 @@ public sealed class Installation(string sources, string binaries, DirectoryInfo 
     /// <summary>Describes a probe's process, in a folder that's also its user's home.</summary>
     public ProcessStartInfo Prepare(string probe, string folder, string[] settings)
     {
-        var start = new ProcessStartInfo(Command[0], [.. Command[1..], probe, .. settings]) { WorkingDirectory = folder };
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(binaries, $"{App}.dll"), probe, .. settings])
+            { WorkingDirectory = folder };
         start.Environment["HOME"] = start.Environment["XDG_DATA_HOME"] = folder;
         foreach (var variable in (string[])["RPCNET_CLUSTER", "RPCNET_CERTS", "RPCNET_TOKEN"])
         {

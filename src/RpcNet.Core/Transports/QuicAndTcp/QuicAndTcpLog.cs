@@ -24,7 +24,7 @@ internal static partial class QuicAndTcpLog
         LogLevel.Warning,
         "Serving only TCP at {Address}, because msquic {Library} may crash the process when a client leaves while its "
         + "certificate is validated. Clients that have only QUIC can't connect. Install libmsquic 2.5.10 or later. "
-        + "On Windows, update .NET to 10.0.12 or later")]
+        + "On Windows, update .NET")]
     public static partial void MsQuicMayCrash(ILogger logger, EndPoint address, string library);
 
     [LoggerMessage(
