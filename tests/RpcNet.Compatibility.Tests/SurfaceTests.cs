@@ -48,7 +48,7 @@ public sealed class SurfaceTests(Versions versions)
 
         var facts = await release.Upgraded.GetFactsAsync("cluster");
 
-        Assert.Equal(["2 of 7 Sent tea", "sum 10", "#2 #3", "fault Internal", "fault Unimplemented"], facts["call"]);
+        Assert.Equal(["2 of 7 Sent tea", "sum 10", "#2 #3", "8 s", "fault Internal", "fault Unimplemented"], facts["call"]);
     }
 
     private async Task<(IEnumerable<string> Released, IEnumerable<string> Current)> GetFactsAsync(string probe, string kind)

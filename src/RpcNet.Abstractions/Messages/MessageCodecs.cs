@@ -53,11 +53,15 @@ public static class MessageCodecs
 
     /// <summary>For a message of Google.Protobuf.</summary>
     public static MessageCodec<T> Protobuf<T>(
-        MessageCodec<T> members,
-        Func<T, int> measure,
-        Action<T, Span<byte>> write,
-        Func<ReadOnlySequence<byte>, T> parse,
-        Func<(string, string)[]> fields) => new ProtobufCodec<T>(members, measure, write, parse, fields);
+        MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string, string)[]> fields) =>
+        new ProtobufCodec<T>(members, write, parse, fields);
+
+    /// <summary>Returns a buffer for a part of the message that's being written. Throws if the part exceeds the message's limit.</summary>
+    public static byte[] CreateBuffer(int length)
+    {
+        SizeLimit.Check(written: length, sizeHint: 0);
+        return new byte[length];
+    }
 
     /// <summary>For a type that travels as its string.</summary>
     public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Plain<string>);

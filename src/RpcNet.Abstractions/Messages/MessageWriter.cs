@@ -134,15 +134,11 @@ public ref struct MessageWriter
         _position += length;
     }
 
-    internal void WriteBinary(scoped ReadOnlySpan<byte> bytes) => bytes.CopyTo(ReserveBinary(bytes.Length));
-
-    /// <summary>Writes the header of that many bytes, and returns their place, which the caller must fill at once.</summary>
-    internal Span<byte> ReserveBinary(int length)
+    internal void WriteBinary(scoped ReadOnlySpan<byte> bytes)
     {
-        var span = Reserve(MaxHeader + length);
-        MessagePackPrimitives.TryWriteBinHeader(span, (uint)length, out var header);
-        _position += header + length;
-        return span.Slice(header, length);
+        MessagePackPrimitives.TryWriteBinHeader(Reserve(MaxHeader + bytes.Length), (uint)bytes.Length, out var length);
+        _position += length;
+        WriteRaw(bytes);
     }
 
     internal void WriteExtension(sbyte type, scoped ReadOnlySpan<byte> bytes)

@@ -15,11 +15,7 @@ internal interface IProtobufCodec
 
 /// <summary>Writes a message in protobuf's encoding. It also reads a map of the members, which is what JSON becomes.</summary>
 internal sealed class ProtobufCodec<T>(
-    MessageCodec<T> members,
-    Func<T, int> measure,
-    Action<T, Span<byte>> write,
-    Func<ReadOnlySequence<byte>, T> parse,
-    Func<(string Name, string Layout)[]> fields)
+    MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
     : MessageCodec<T>, IProtobufCodec, IMemberCheck
 {
     public ITypeShape MembersShape => members.Shape;
@@ -44,7 +40,7 @@ internal sealed class ProtobufCodec<T>(
         }
         else
         {
-            write(value, writer.ReserveBinary(measure(value)));
+            writer.WriteBinary(write(value));
         }
     }
 

@@ -29,8 +29,8 @@ internal static class ProtobufWriter
 
     public static string CreateCodec(MessageType type, string name, string members)
     {
-        var write = "static m => CheckDepth(m, 0).CalculateSize(), "
-            + $"static (m, bytes) => {Library}.MessageExtensions.WriteTo(m, bytes)";
+        var write = "static m => { var bytes = MessageCodecs.CreateBuffer(CheckDepth(m, 0).CalculateSize()); "
+            + $"{Library}.MessageExtensions.WriteTo(m, new global::System.Span<byte>(bytes)); return bytes; }}";
         var fields = ProtobufTypes.Fields(type.Symbol)
             .Select(f => $"({Names.Literal(f.Name)}, LayoutOf({name}.Descriptor.Fields[{name}.{f.Name}FieldNumber]))");
         return $"MessageCodecs.Protobuf<{name}>({members}, {write}, {name}.Parser.ParseFrom, static () => [{string.Join(", ", fields)}])";

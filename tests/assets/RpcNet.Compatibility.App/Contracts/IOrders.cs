@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using PolyType;
 
 namespace RpcNet.Compatibility.App.Contracts;
@@ -10,6 +11,8 @@ public interface IOrders
     ValueTask<Order> FindAsync(int id, CancellationToken cancellationToken = default);
 
     Task<string> PlaceAsync(Order order, int copies = 2, CancellationToken cancellationToken = default);
+
+    Task<Duration> ExtendAsync(Duration time, CancellationToken cancellationToken = default);
 
     ValueTask ClearAsync(CancellationToken cancellationToken = default);
 

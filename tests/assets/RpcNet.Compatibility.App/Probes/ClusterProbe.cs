@@ -34,6 +34,7 @@ internal static class ClusterProbe
         Facts.Add("call", await orders.PlaceAsync(await orders.FindAsync(7)));
         Facts.Add("call", $"sum {await orders.SumAsync(orders.ListAsync(4))}");
         Facts.Add("call", string.Join(' ', await orders.LabelAsync("#", orders.ListAsync(3, received: 1)).ToListAsync()));
+        Facts.Add("call", $"{(await orders.ExtendAsync(new() { Seconds = 4 })).Seconds} s");
         await AddFaultAsync(orders.FailAsync((int)RpcStatusCode.Internal));
     }
 

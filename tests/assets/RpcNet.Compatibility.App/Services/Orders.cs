@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using RpcNet.Compatibility.App.Contracts;
 
 namespace RpcNet.Compatibility.App.Services;
@@ -8,6 +9,8 @@ internal sealed class Orders(IRpcContextAccessor calls) : IOrders
 
     public Task<string> PlaceAsync(Order order, int copies, CancellationToken cancellationToken) =>
         Task.FromResult($"{copies} of {order.Id} {order.State} {order.Items[0]}");
+
+    public Task<Duration> ExtendAsync(Duration time, CancellationToken cancellationToken) => Task.FromResult(time + time);
 
     public ValueTask ClearAsync(CancellationToken cancellationToken) => default;
 
