@@ -8,32 +8,53 @@ namespace RpcNet.ArgumentValidation;
 internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] arguments, ValueRules? items)
 {
     /// <summary>Returns a delegate that runs the handler only with valid arguments.</summary>
-    public RpcFilterDelegate Guard(RpcFilterDelegate handler) => context =>
-        Validate(new(catalog, context.Services), context.Request) is { } fault ? ValueTask.FromException(fault) : handler(context);
+    public RpcFilterDelegate Guard(RpcFilterDelegate handler) => async context =>
+    {
+        var run = new ValidationRun(catalog, context.Services, context.CancellationToken);
+        if (await ValidateAsync(run, context.Request).ConfigureAwait(false) is { } fault)
+        {
+            throw fault;
+        }
+
+        await handler(context).ConfigureAwait(false);
+    };
 
     /// <summary>Returns a marshaller that names the invalid members of a request that it can't read.</summary>
-    public RpcMarshaller<T> ForRequest<T>(RpcMarshaller<T> marshaller) => new ValidatingMarshaller<T>(
-        marshaller, (request, isPartial) => isPartial ? Validate(new(catalog, services: null) { IsPartial = true }, request) : null);
+    public RpcMarshaller<T> ForRequest<T>(RpcMarshaller<T> marshaller) =>
+        new ExplainingMarshaller<T>(marshaller, request => ValidateAsync(CreatePartialRun(), request));
 
-    /// <summary>Returns a marshaller for one stream, which throws instead of returning an invalid item.</summary>
-    public RpcMarshaller<T> ForItems<T>(RpcMarshaller<T> marshaller, IServiceProvider? services)
+    /// <summary>Returns the items of one stream, and throws instead of returning an invalid item.</summary>
+    /// <param name="read">Reads the stream with a marshaller.</param>
+    public IAsyncEnumerable<T> GuardItems<T>(
+        Func<RpcMarshaller<T>, IAsyncEnumerable<T>> read, RpcMarshaller<T> marshaller, RpcCallContext context)
     {
-        var (run, index) = (new ValidationRun(catalog, services), 0L);
-        return items is null ? marshaller : new ValidatingMarshaller<T>(marshaller, (item, isPartial) =>
+        if (items is null)
         {
-            run.IsPartial = isPartial;
-            run.Validate(items, item, index++);
-            return run.CreateFault(mayHaveExecuted: true);
-        });
+            return read(marshaller);
+        }
+
+        var index = 0L;
+        var run = new ValidationRun(catalog, context.Services, context.CancellationToken);
+        var source = read(new ExplainingMarshaller<T>(marshaller, item => ValidateItemAsync(CreatePartialRun(), item)));
+        return source.Select(async (T item, CancellationToken _) =>
+            await ValidateItemAsync(run, item).ConfigureAwait(false) is { } fault ? throw fault : item);
+
+        async ValueTask<RpcFaultException?> ValidateItemAsync(ValidationRun by, T item)
+        {
+            await by.ValidateAsync(items, item, index++).ConfigureAwait(false);
+            return by.CreateFault(mayHaveExecuted: true);
+        }
     }
 
-    private RpcFaultException? Validate(ValidationRun run, object? request)
+    private ValidationRun CreatePartialRun() => new(catalog, services: null) { IsPartial = true };
+
+    private async ValueTask<RpcFaultException?> ValidateAsync(ValidationRun run, object? request)
     {
         for (var i = 0; i < arguments.Length; i++)
         {
             if (arguments[i] is { } rules)
             {
-                run.Validate(rules, arguments.Length == 1 ? request : ((ITuple)request!)[i], index: null);
+                await run.ValidateAsync(rules, arguments.Length == 1 ? request : ((ITuple)request!)[i], index: null).ConfigureAwait(false);
             }
         }
 

@@ -9,7 +9,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.ArgumentValidation;
 
 /// <summary>Walks the arguments of one call, lets <see cref="Validator"/> check each value, and collects the errors by path.</summary>
-internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? services)
+internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? services, CancellationToken cancellationToken = default)
 {
     private const int MaxErrors = 200;
     private const int MaxErrorsInMessage = 10;
@@ -23,12 +23,13 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     private bool _isInJson;
 
     /// <summary>Whether values may lack required members. The application's own rules don't run then: no filter has seen the call.</summary>
-    public bool IsPartial { get; set; }
+    /// <remarks>A partial run completes synchronously.</remarks>
+    public bool IsPartial { get; init; }
 
     private bool IsFull => _errors.Count >= MaxErrors;
 
     /// <summary>Validates an argument, or the item of a stream with this index.</summary>
-    public void Validate(ValueRules parameter, object? value, long? index)
+    public async ValueTask ValidateAsync(ValueRules parameter, object? value, long? index)
     {
         _visited.Clear();
         _path.Clear();
@@ -38,8 +39,8 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
             _path.Add(new(Index: position));
         }
 
-        CheckValue(parameter, value, owner: value ?? new object());
-        Visit(value);
+        await CheckValueAsync(parameter, value, owner: value ?? new object()).ConfigureAwait(false);
+        await VisitAsync(value).ConfigureAwait(false);
     }
 
     /// <summary>Returns null if everything was valid.</summary>
@@ -60,14 +61,14 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         };
     }
 
-    private void Visit(object? value, PathStep step)
+    private async ValueTask VisitAsync(object? value, PathStep step)
     {
         _path.Add(step);
-        Visit(value);
+        await VisitAsync(value).ConfigureAwait(false);
         _path.RemoveAt(_path.Count - 1);
     }
 
-    private void Visit(object? value)
+    private async ValueTask VisitAsync(object? value)
     {
         if (value is null or string || IsFull || catalog.RulesOf(value.GetType()) is not { Own.IsSkipped: false } rules || (value is not ValueType && !_visited.Add(value)))
         {
@@ -78,20 +79,20 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         var before = _errors.Count;
         var wasInJson = _isInJson;
         _isInJson |= rules.IsJson;
-        VisitMembers(value, rules);
+        await VisitMembersAsync(value, rules).ConfigureAwait(false);
         if (rules.GetItems?.Invoke(value) is { } items)
         {
-            VisitItems(items);
+            await VisitItemsAsync(items).ConfigureAwait(false);
         }
         else if (rules.GetPair?.Invoke(value) is var (key, entry))
         {
-            Visit(key, new("Key"));
-            Visit(entry, new("Value"));
+            await VisitAsync(key, new("Key")).ConfigureAwait(false);
+            await VisitAsync(entry, new("Value")).ConfigureAwait(false);
         }
 
         for (var i = 0; value is ITuple tuple && i < tuple.Length; i++)
         {
-            Visit(tuple[i], new($"Item{i + 1}"));
+            await VisitAsync(tuple[i], new($"Item{i + 1}")).ConfigureAwait(false);
         }
 
         _isInJson = wasInJson;
@@ -99,16 +100,28 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         // As in Validator, the rules of a whole object can rely on valid members.
         if (_errors.Count == before && rules.Own.Attributes.Length > 0)
         {
-            AddForObject(Check(rules.Own, value, CreateContext(rules.Own, value)));
+            AddForObject(await CheckAsync(rules.Own, value, CreateContext(rules.Own, value)).ConfigureAwait(false));
         }
 
         if (_errors.Count == before && !IsPartial && value is IValidatableObject validatable)
         {
-            AddForObject(validatable.Validate(CreateContext(rules.Own, value)) ?? []);
+            AddForObject(await AskAsync(validatable, CreateContext(rules.Own, value)).ConfigureAwait(false) ?? []);
         }
     }
 
-    private void VisitMembers(object owner, TypeRules rules)
+    /// <summary>As in Validator, an object that can validate itself asynchronously isn't also asked synchronously.</summary>
+    private async ValueTask<IEnumerable<ValidationResult>?> AskAsync(IValidatableObject value, ValidationContext context)
+    {
+        if (value is not IAsyncValidatableObject asynchronous)
+        {
+            return value.Validate(context);
+        }
+
+        var results = asynchronous.ValidateAsync(context, cancellationToken) ?? AsyncEnumerable.Empty<ValidationResult>();
+        return await results.OfType<ValidationResult>().Take(MaxErrors).ToListAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask VisitMembersAsync(object owner, TypeRules rules)
     {
         foreach (var member in rules.Members)
         {
@@ -129,13 +142,13 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
             }
 
             _path.Add(new(member.Rules.Name));
-            CheckValue(member.Rules, value, owner);
-            Visit(member.HasNestedRules ? value : null);
+            await CheckValueAsync(member.Rules, value, owner).ConfigureAwait(false);
+            await VisitAsync(member.HasNestedRules ? value : null).ConfigureAwait(false);
             _path.RemoveAt(_path.Count - 1);
         }
     }
 
-    private void VisitItems(IEnumerable items)
+    private async ValueTask VisitItemsAsync(IEnumerable items)
     {
         var index = 0;
         foreach (var item in items)
@@ -147,30 +160,37 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
 
             var pair = item is DictionaryEntry entry ? (entry.Key, entry.Value) : item is ValueType ? catalog.RulesOf(item.GetType()).GetPair?.Invoke(item) : null;
             var step = new PathStep(Key: pair?.Key, Index: index++);
-            Visit(pair?.Key, step);
-            Visit(pair is null ? item : pair.Value.Value, step);
+            await VisitAsync(pair?.Key, step).ConfigureAwait(false);
+            await VisitAsync(pair is null ? item : pair.Value.Value, step).ConfigureAwait(false);
         }
     }
 
-    private void CheckValue(ValueRules rules, object? value, object owner)
+    private async ValueTask CheckValueAsync(ValueRules rules, object? value, object owner)
     {
         if (rules.Attributes.Length > 0)
         {
             var context = CreateContext(rules, owner);
             context.MemberName = rules.Name;
-            foreach (var result in Check(rules, value, context))
+            foreach (var result in await CheckAsync(rules, value, context).ConfigureAwait(false))
             {
                 Add(member: null, result);
             }
         }
     }
 
-    private List<ValidationResult> Check(ValueRules rules, object? value, ValidationContext context)
+    private async ValueTask<List<ValidationResult>> CheckAsync(ValueRules rules, object? value, ValidationContext context)
     {
         _results.Clear();
         try
         {
-            Validator.TryValidateValue(value, context, _results, IsPartial ? rules.Attributes.Where(IsBuiltIn) : rules.Attributes);
+            if (rules.IsAsync && !IsPartial)
+            {
+                await Validator.TryValidateValueAsync(value, context, _results, rules.Attributes, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                Validator.TryValidateValue(value, context, _results, IsPartial ? rules.Attributes.Where(IsBuiltIn) : rules.Attributes);
+            }
         }
         catch (Exception e) when (e is OverflowException or RegexMatchTimeoutException)
         {

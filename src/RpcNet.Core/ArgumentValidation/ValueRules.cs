@@ -16,6 +16,8 @@ internal sealed class ValueRules(string name, IReadOnlyCollection<Attribute> att
 
     public ValidationAttribute[] Attributes { get; } = [.. attributes.OfType<ValidationAttribute>()];
 
+    public bool IsAsync { get; } = attributes.Any(static a => a is AsyncValidationAttribute);
+
     /// <summary>Whether the author has excluded the value from validation.</summary>
     public bool IsSkipped { get; } = attributes.Any(static a => a.GetType().Name is "SkipValidationAttribute" or "ValidateNeverAttribute");
 }

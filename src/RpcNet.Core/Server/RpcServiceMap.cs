@@ -103,7 +103,8 @@ public sealed class RpcServiceMap
 
     /// <summary>
     /// Validates the arguments and stream items of all methods, also of those added later, with their DataAnnotations attributes and
-    /// IValidatableObject. An invalid call fails with InvalidArgument and <see cref="RpcFaultException.ValidationErrors"/>.
+    /// IValidatableObject, also asynchronous ones. An invalid call fails with InvalidArgument and
+    /// <see cref="RpcFaultException.ValidationErrors"/>.
     /// </summary>
     /// <remarks>In a trimmed application, creating the server fails if a method takes a type that none of the contracts uses.</remarks>
     public RpcServiceMap AddValidation()

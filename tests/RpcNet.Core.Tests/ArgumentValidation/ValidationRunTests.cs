@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using RpcNet.ArgumentValidation;
 
@@ -22,6 +23,9 @@ public sealed class ValidationRunTests
         static n => new Whole(n),
         static n => new OnType(n),
         static n => new Compared(n, 1),
+        static n => new AsyncMember(n),
+        static n => new AsyncWhole(n),
+        static n => new AsyncOnType(n),
     ];
 
     private static readonly (string Path, Func<object, object> Wrap)[] Places =
@@ -50,37 +54,39 @@ public sealed class ValidationRunTests
     }
 
     [Fact]
-    public void EveryRule_InEveryPlace_IsCheckedOnce() => Assert.All(
+    public Task EveryRule_InEveryPlace_IsCheckedOnce() => Assert.AllAsync(
         from rule in Rules from outer in Places from inner in Places select (rule, outer, inner),
-        c =>
+        async c =>
         {
-            Assert.Null(Validate(c.outer.Wrap(c.inner.Wrap(c.rule(1)))));
-            var (path, messages) = Assert.Single(Validate(c.outer.Wrap(c.inner.Wrap(c.rule(0))))!.ValidationErrors);
+            Assert.Null(await ValidateAsync(c.outer.Wrap(c.inner.Wrap(c.rule(1)))));
+            var (path, messages) = Assert.Single((await ValidateAsync(c.outer.Wrap(c.inner.Wrap(c.rule(0)))))!.ValidationErrors);
             Assert.Equal(($"a{c.outer.Path}{c.inner.Path}.N", 1), (path, messages.Length));
         });
 
     [Fact]
-    public void CyclesAndComputedAndIgnoredMembers_AreNotFollowed()
+    public async Task CyclesAndComputedAndIgnoredMembers_AreNotFollowed()
     {
         var node = new Node();
         node.Next = node;
 
-        Assert.Equal("a.Name: The Full name field is required.", Validate(node)?.Message);
+        Assert.Equal("a.Name: The Full name field is required.", (await ValidateAsync(node))?.Message);
     }
 
     [Fact]
-    public void TrimmedApplication_TypeThatNoContractKeeps_IsRefused()
+    public async Task TrimmedApplication_TypeThatNoContractKeeps_IsRefused()
     {
         var run = new ValidationRun(new RuleCatalog([], isTrimmed: true), services: null);
 
-        Assert.Contains("trimming", Assert.Throws<InvalidOperationException>(() => run.Validate(new("a", []), new[] { new Positional(1) }, null)).Message);
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
+            async () => await run.ValidateAsync(new("a", []), new[] { new Positional(1) }, null));
+        Assert.Contains("trimming", refusal.Message);
         Assert.False(RuleCatalog.IsApplicationTrimmed);
     }
 
-    private RpcFaultException? Validate(object value)
+    private async Task<RpcFaultException?> ValidateAsync(object value)
     {
         var run = new ValidationRun(_catalog, services: null);
-        run.Validate(new("a", []), value, index: null);
+        await run.ValidateAsync(new("a", []), value, index: null);
         return run.CreateFault(mayHaveExecuted: false);
     }
 
@@ -104,6 +110,35 @@ public sealed class ValidationRunTests
     private sealed record OnBuddy(int N);
 
     private sealed record Compared([property: Compare("Other")] int N, int Other);
+
+    private sealed record AsyncMember([PositiveAsync] int N);
+
+    [PositiveAsync]
+    private sealed record AsyncOnType(int N);
+
+    /// <summary>The compiler asks for a synchronous method too, and authors often let it accept everything.</summary>
+    private sealed class PositiveAsyncAttribute : AsyncValidationAttribute
+    {
+        protected override ValidationResult? IsValid(object? value, ValidationContext context) => ValidationResult.Success;
+
+        protected override async Task<ValidationResult?> IsValidAsync(object? value, ValidationContext context, CancellationToken token)
+        {
+            await Task.Yield();
+            return value is 0 or AsyncOnType { N: 0 } ? new("Too small.", ["N"]) : ValidationResult.Success;
+        }
+    }
+
+    private sealed record AsyncWhole(int N) : IAsyncValidatableObject
+    {
+        public IEnumerable<ValidationResult> Validate(ValidationContext context) => throw new NotSupportedException();
+
+        public async IAsyncEnumerable<ValidationResult> ValidateAsync(
+            ValidationContext context, [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            await Task.Yield();
+            yield return N > 0 ? ValidationResult.Success! : new("Too small.", [nameof(N)]);
+        }
+    }
 
     private sealed record Box<T>(T Value);
 

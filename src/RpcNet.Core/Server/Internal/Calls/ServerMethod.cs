@@ -83,7 +83,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     /// <summary>The messages that the client streams.</summary>
     protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller) =>
-        context.Call.ReadItems(Validator?.ForItems(marshaller, context.Services) ?? marshaller);
+        Validator?.GuardItems(context.Call.ReadItems, marshaller, context) ?? context.Call.ReadItems(marshaller);
 
     /// <summary>Sends the messages that the handler streams.</summary>
     protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>

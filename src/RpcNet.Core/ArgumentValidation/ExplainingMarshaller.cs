@@ -3,13 +3,13 @@ using RpcNet.Serialization;
 
 namespace RpcNet.ArgumentValidation;
 
-/// <summary>Validates each value that it reads.</summary>
+/// <summary>Names the invalid members of a value that it can't read.</summary>
 /// <remarks>
 /// The serializer refuses null for <c>[Required] string Name</c> before any rule sees it. Such a payload is read again without that check,
 /// only to tell the caller which members are invalid.
 /// </remarks>
-/// <param name="validate">Gets the value, and whether it lacks members. Returns the fault to throw, or null.</param>
-internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bool, RpcFaultException?> validate) : RpcMarshaller<T>
+/// <param name="validate">Gets a value that may lack members. Completes synchronously, with the fault to throw or null.</param>
+internal sealed class ExplainingMarshaller<T>(RpcMarshaller<T> inner, Func<T, ValueTask<RpcFaultException?>> validate) : RpcMarshaller<T>
 {
     internal override bool HasOnlyValues => inner.HasOnlyValues;
 
@@ -17,10 +17,9 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
 
     public override T Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)
     {
-        T value;
         try
         {
-            value = inner.Read(serializer, payload);
+            return inner.Read(serializer, payload);
         }
         catch (RpcSerializationException e) when (!e.IsOutOfMemory() && ReferenceEquals(serializer, MessagePackRpcSerializer.Default))
         {
@@ -31,15 +30,13 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
 
             throw;
         }
-
-        return validate(value, false) is { } fault ? throw fault : value;
     }
 
     private RpcFaultException? Explain(ReadOnlyMemory<byte> payload)
     {
         try
         {
-            return validate(inner.Read(MessagePackRpcSerializer.Lenient, payload), true);
+            return validate(inner.Read(MessagePackRpcSerializer.Lenient, payload)).AsTask().GetAwaiter().GetResult();
         }
         catch (Exception e) when (!e.IsOutOfMemory())
         {
