@@ -9,7 +9,7 @@ namespace RpcNet.Generators.Tests;
 internal static class GeneratorHarness
 {
     public static readonly CSharpParseOptions ParseOptions =
-        new(LanguageVersion.CSharp14, DocumentationMode.Diagnose);
+        new(LanguageVersion.CSharp15, DocumentationMode.Diagnose);
 
     public static readonly MetadataReference[] References =
     [

@@ -186,9 +186,10 @@ internal sealed class JsonKeyCheck
 
             if (types.Add(info))
             {
-                foreach (var derived in info.PolymorphismOptions?.DerivedTypes ?? [])
+                var derived = info.PolymorphismOptions?.DerivedTypes.Select(static d => d.DerivedType) ?? [];
+                foreach (var other in derived.Concat(info.UnionCases.Select(static c => c.CaseType)))
                 {
-                    AddWithDerived(derived.DerivedType, types);
+                    AddWithDerived(other, types);
                 }
             }
         }

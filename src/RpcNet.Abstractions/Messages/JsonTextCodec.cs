@@ -79,7 +79,7 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
     /// <summary>What isn't written at all passes the trial: the members of a derived type, and state without a property.</summary>
     private static void AddChecks(JsonTypeInfo info)
     {
-        if (info.Kind != JsonTypeInfoKind.None)
+        if (info.Kind is not (JsonTypeInfoKind.None or JsonTypeInfoKind.Union))
         {
             info.OnDeserialized += static _ => AllocationLimit.Check();
         }

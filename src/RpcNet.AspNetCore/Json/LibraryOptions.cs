@@ -115,7 +115,7 @@ internal static class LibraryOptions
 
     private static void FollowMembers(JsonTypeInfo type)
     {
-        if (type.Kind != JsonTypeInfoKind.None)
+        if (type.Kind is not (JsonTypeInfoKind.None or JsonTypeInfoKind.Union))
         {
             type.OnDeserialized += static _ => AllocationLimit.Check();
         }

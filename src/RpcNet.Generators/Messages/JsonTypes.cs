@@ -23,8 +23,7 @@ internal static class JsonTypes
         var hasConverters = OptionsOf(type)?.NamedArguments.Any(static a => a.Key == "Converters") == true;
         if (!hasConverters && FindProblem(type.Symbol) is { } problem)
         {
-            var advice = "List the type in a JsonSerializerContext whose [JsonSourceGenerationOptions] name a converter";
-            var loss = MessageLoss.OfMember(type.Symbol, $"System.Text.Json {problem.Text}. {advice}");
+            var loss = MessageLoss.OfMember(type.Symbol, $"System.Text.Json {problem.Text}. {problem.Advice}");
             type.Losses.Add(problem.Proof is null ? loss.Suspected() : loss with { Proof = problem.Proof });
         }
     }
@@ -71,6 +70,16 @@ internal static class JsonTypes
             return null;
         }
 
+        if (type.Name == "Complex" && FrameworkTypes.Contains(type))
+        {
+            return new($"reads '{name}' as zero", static _ => true);
+        }
+
+        if (type.IsUnion)
+        {
+            return CheckUnion(type, open);
+        }
+
         if (CollectionForm.ItemOf(type) is { } item)
         {
             open.Add(item);
@@ -86,6 +95,20 @@ internal static class JsonTypes
                 && Storage.Hierarchy(type).Where(FrameworkTypes.Contains).All(FrameworkTypes.IsTransparent)
                 && ConstructorOf(named) is { } constructor ? CheckMembers(named, constructor, open)
             : new($"can't create '{name}'");
+    }
+
+    /// <summary>Without a classifier, System.Text.Json tells the cases apart only by the kind of their JSON value.</summary>
+    private static Problem? CheckUnion(ITypeSymbol union, List<ITypeSymbol> open)
+    {
+        open.AddRange(union.UnionCaseTypes);
+        var objects = union.UnionCaseTypes.Count(static c =>
+            c.TypeKind != TypeKind.Enum && !FrameworkTypes.Contains(c) && !HasConverter(c) && CollectionForm.ItemOf(c) is null);
+        return objects > 1 && Find(union, "JsonUnion") is null
+            ? new($"can't tell the cases of '{union.Name}' apart")
+            {
+                Advice = "Add [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))] to the union",
+            }
+            : null;
     }
 
     private static IMethodSymbol? ConstructorOf(INamedTypeSymbol type)
@@ -119,5 +142,9 @@ internal static class JsonTypes
 
     /// <param name="Text">What System.Text.Json does wrong.</param>
     /// <param name="Proof">Null if the call fails instead of losing something.</param>
-    private sealed record Problem(string Text, Func<TypeTable, bool>? Proof = null);
+    private sealed record Problem(string Text, Func<TypeTable, bool>? Proof = null)
+    {
+        public string Advice { get; init; } =
+            "List the type in a JsonSerializerContext whose [JsonSourceGenerationOptions] name a converter";
+    }
 }

@@ -85,13 +85,16 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
             && (member.Comparer is not null || member.IsFilled
                 || (member.Parameter is null && Bodies.Initializer(member.Symbol) is not null)));
 
+    /// <summary>Whether PolyType's shape restores nothing of the value, as for Decimal64.</summary>
+    private static bool HasEmptyShape(ITypeSymbol type) => type.IsUnion || (type is INamedTypeSymbol { IsValueType: true } named
+        && Storage.Members(named).All(static m => m.DeclaredAccessibility != Accessibility.Public));
+
     /// <summary>Returns the type's losses after their proofs.</summary>
     private List<MessageLoss> Judge(MessagePart part)
     {
         // A type without a format may still travel by its shape. In a package's type, it may be a member that the application leaves null.
         var type = part.Type;
-        if (type.Kind == MessageKind.Opaque
-            && (model.Types.HasShape(type.Symbol) || (part.Member is { } member && model.Types.IsOfPackage(member.Symbol.ContainingType))))
+        if (type.Kind == MessageKind.Opaque && MayBeHarmless())
         {
             return type.Losses.ConvertAll(static l => l.Suspected());
         }
@@ -103,6 +106,10 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
         }
 
         return losses;
+
+        bool MayBeHarmless() => model.Types.HasShape(type.Symbol)
+            ? !HasEmptyShape(type.Symbol)
+            : part.Member is { } member && model.Types.IsOfPackage(member.Symbol.ContainingType);
     }
 
     /// <summary>State that's known to be lost would be reported a second time, with the code that uses it.</summary>

@@ -121,6 +121,12 @@ internal sealed class TypeParser(TypeTable types)
         {
             (type.Kind, type.Element) = (MessageKind.Nullable, types.Get(Symbols.WithoutNullable(symbol)));
         }
+        else if (symbol.IsUnion && !DerivedTypes.AreNamed(symbol))
+        {
+            const string Reason = "RpcNet has no format for a union. Add [RpcJson] to send it as its JSON, "
+                + "or use a closed record with a [DerivedTypeShape] for each case";
+            type.Losses.Add(MessageLoss.OfMember(symbol, Reason));
+        }
         else if (_converters.Setting(symbol, "Kind") is null && CollectionForm.Of(symbol) is { } form && types.CanName(form.Element))
         {
             ParseCollection(type, form);
