@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
@@ -14,14 +15,18 @@ internal static class CompiledCode
 {
     private const int TwoBytes = 0xFE;
 
+    /// <summary>MethodImplAttributes.Async, which .NET Standard lacks.</summary>
+    private const MethodImplAttributes RuntimeAsync = (MethodImplAttributes)0x2000;
+
     private static readonly ConditionalWeakTable<PortableExecutableReference, PEReader?> Images = new();
     private static readonly Dictionary<int, OpCode> Codes =
         typeof(OpCodes).GetFields().Select(static f => (OpCode)f.GetValue(null)).ToDictionary(static c => (int)(ushort)c.Value);
 
-    /// <summary>Returns null if the code can't be seen, or catches exceptions.</summary>
+    /// <summary>Returns null if the code can't be seen, catches exceptions, or is suspended by the runtime.</summary>
     public static List<Instruction>? Read(Compilation compilation, IMethodSymbol method)
     {
         if (method.MetadataToken == 0
+            || method.MethodImplementationFlags.HasFlag(RuntimeAsync)
             || method.ContainingModule.GetMetadata() is not { } module
             || compilation.GetMetadataReference(method.ContainingAssembly) is not PortableExecutableReference { FilePath: not null } file)
         {

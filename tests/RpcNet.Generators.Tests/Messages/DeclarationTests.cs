@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
 using RpcNet.Generators.Analysis;
 using RpcNet.Generators.Tests.Analysis;
@@ -103,6 +104,8 @@ public sealed class DeclarationTests
     [InlineData("public class X { [Nerdbank.MessagePack.Key(0)] public int A { get; set; } public int B { get; private set; } }", "RPCNET033", "X.B")]
     [InlineData("public record X(SortedSet<Y> A); public record Y;", "RPCNET039", "X.A")]
     [InlineData("public record X(System.Text.StringBuilder A);", "RPCNET035", "IMarshaler<System.Text.StringBuilder")]
+    [InlineData("[GenerateShape] public partial record X(System.Numerics.Decimal64 A);", "RPCNET035", "Decimal64")]
+    [InlineData("[RpcJson] public record X(System.Numerics.Complex<float> A);", "RPCNET033", "as zero")]
     [InlineData("public record X(Y<int> A); public record Y<T>(Y<List<T>> B);", "RPCNET016", "nested")]
     [InlineData("public class X { [JsonIgnore, PropertyShape] public int A { get; set; } [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? B { get; set; } [JsonIgnore] public int C => A; }", null, null)]
     [InlineData("public class X { private readonly object _gate = new(); [NonSerialized] private int _cache; private int _a; [System.Runtime.Serialization.IgnoreDataMember] public int A => _a; }", null, null)]
@@ -122,6 +125,29 @@ public sealed class DeclarationTests
     [InlineData(Home.ReferenceAssembly, "public class X; public class Y : X;", "RPCNET039")]
     public void Declaration_InAnotherAssembly_IsDiagnosed(Home home, string source, string id) =>
         Assert.Equal(id, Assert.Single(new CompiledMessages(source, ["X"], home).DiagnosticsOf("X")).Id);
+
+    /// <summary>The IL of such a method has no state machine, so it looks as if the method had finished when it returns.</summary>
+    [Fact]
+    public async Task Setter_ThatStoresInARuntimeAsyncMethod_IsNotTakenForPlainStorage()
+    {
+        const string Source = """
+            public class X
+            {
+                int _a;
+                public int A { get => _a; set => _ = StoreAsync(value); }
+                async Task StoreAsync(int value) { await Task.Delay(1); _a = value; }
+            }
+            """;
+        var options = GeneratorHarness.ParseOptions.WithFeatures([new("runtime-async", "on")]);
+        var library = GeneratorHarness.Compile(CSharpSyntaxTree.ParseText(TypeGenerator.Usings + Source, options));
+        var contract = GeneratorHarness.Compile(GeneratorHarness.Parse(
+            AnalyzerHarness.Usings + "[RpcService(\"s\")] public interface IService { Task A(X x, CancellationToken t); }"));
+
+        var diagnostics = await AnalyzerHarness.AnalyzeAsync(
+            contract.AddReferences(CompiledMessages.Save(CompiledMessages.Emit(library.WithAssemblyName("Library"), new()))));
+
+        Assert.Equal("RPCNET039", Assert.Single(diagnostics).Id);
+    }
 
     [Theory]
     [InlineData("", null)]
