@@ -38,6 +38,14 @@ internal sealed class FormBuilder(ILogger logger)
 
     public static string ToJsonName(string name) => JsonNamingPolicy.CamelCase.ConvertName(name);
 
+    /// <summary>Returns the name of a member in JSON. As in System.Text.Json, a type doesn't inherit a naming policy.</summary>
+    public static string ToJsonName(Type owner, MemberInfo? member, string name)
+    {
+        var stated = member?.GetCustomAttribute<JsonNamingPolicyAttribute>(inherit: false)
+            ?? owner.GetCustomAttribute<JsonNamingPolicyAttribute>(inherit: false);
+        return member?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? stated?.NamingPolicy.ConvertName(name) ?? ToJsonName(name);
+    }
+
     public static byte[] Serialize<T>(T value)
     {
         if (value is null)
@@ -291,7 +299,7 @@ internal sealed class FormBuilder(ILogger logger)
             : OrNull(AnyForm.WithoutNull, !isNotNull);
         var isHidden = ignore is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading;
         var isRead = !isHidden && input.CanSet(property);
-        var name = declaration?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? ToJsonName(property.Name);
+        var name = ToJsonName(owner, declaration, property.Name);
         var mayBeMissing = !isRead || form is NullableForm || ignore == JsonIgnoreCondition.WhenWritingDefault;
         return new JsonMember(name, WireNameOf(property), form)
         {

@@ -51,7 +51,7 @@ internal sealed class MethodForms
             var declared = FormBuilder.FindDeclaration(type, member.Name);
             var isHidden = FormBuilder.FindIgnoreCondition(type, declared) is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting;
             var form = isHidden ? null : Collect(visitor => { member.Describe(visitor); return true; }, static _ => null)[0].Form;
-            return new JsonMember(declared?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? FormBuilder.ToJsonName(member.Name), member.Name, form) { Declaration = declared };
+            return new JsonMember(FormBuilder.ToJsonName(type, declared, member.Name), member.Name, form) { Declaration = declared };
         }
 
         List<(JsonForm Form, byte[]? Default)> Collect(Func<IRpcPayloadVisitor, bool> describe, Func<int, NullabilityInfo?> annotations)
