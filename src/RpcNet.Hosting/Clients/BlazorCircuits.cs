@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Security.Claims;
 
@@ -19,6 +20,7 @@ internal static class BlazorCircuits
         (PropertyInfo?)GetState?.ReturnType.GetMemberWithSameMetadataDefinitionAs(typeof(Task<>).GetProperty("Result")!);
 
     /// <summary>Returns a function that gives the circuit's current user; null if the scope isn't known to be that of a circuit.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Without the method's metadata, the scope has no user.")]
     public static Func<ClaimsPrincipal?>? Find(IServiceProvider scope)
     {
         try
@@ -29,12 +31,13 @@ internal static class BlazorCircuits
             }
 
             // An application's own method may do anything, such as making a call.
-            var getState = GetState.CreateDelegate<Func<Task>>(provider);
-            if (getState.Method.DeclaringType?.FullName != $"{Components}.Server.ServerAuthenticationStateProvider")
+            var declaringType = provider.GetType().GetMethod(GetState.Name, Type.EmptyTypes)?.DeclaringType;
+            if (declaringType?.FullName != $"{Components}.Server.ServerAuthenticationStateProvider")
             {
                 return null;
             }
 
+            var getState = GetState.CreateDelegate<Func<Task>>(provider);
             _ = getState();
             return () => ReadUser(getState());
         }
