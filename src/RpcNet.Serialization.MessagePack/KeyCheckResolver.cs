@@ -63,8 +63,7 @@ internal sealed class KeyCheckResolver(IFormatterResolver inner) : IFormatterRes
         where T : IEnumerable<KeyValuePair<TKey, TValue>>
         where TKey : notnull;
 
-    [ExcludeFormatterFromSourceGeneratedResolver]
-    internal sealed class PairsFormatter<TKey, TValue>
+    private sealed class PairsFormatter<TKey, TValue>
         : DictionaryFormatterBase<TKey, TValue, List<KeyValuePair<TKey, TValue>>, List<KeyValuePair<TKey, TValue>>>
         where TKey : notnull
     {

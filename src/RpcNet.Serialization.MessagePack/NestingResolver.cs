@@ -9,7 +9,7 @@ namespace RpcNet.Serialization;
 /// <summary>
 /// Limits how deeply formatters call each other. MessagePack-CSharp has no limit for writing, so a cycle would overflow the stack. Its
 /// formatters ask the resolver for each member and element, also for those of their own type. So this is also where reading stops
-/// at the <see cref="AllocationLimit"/>.
+/// at the limit for a message's objects.
 /// </summary>
 internal sealed class NestingResolver(IFormatterResolver inner) : IFormatterResolver
 {
@@ -57,7 +57,7 @@ internal sealed class NestingResolver(IFormatterResolver inner) : IFormatterReso
             RuntimeHelpers.EnsureSufficientExecutionStack();
 
             // The formatters of collections allocate room for all items before they read the first one.
-            AllocationLimit.Check(planned: _itemBytes == 0 ? 0 : _itemBytes * PeekCount(reader));
+            MessageCodecs.CheckAllocation(_itemBytes == 0 ? 0 : _itemBytes * PeekCount(reader));
             return inner.Deserialize(ref reader, options);
         }
 

@@ -63,6 +63,9 @@ public static class MessageCodecs
         return new byte[length];
     }
 
+    /// <summary>Throws if the objects of the message that's being read would exceed their limit with that many further bytes.</summary>
+    public static void CheckAllocation(long plannedBytes) => AllocationLimit.Check(plannedBytes);
+
     /// <summary>For a type that travels as its string.</summary>
     public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Plain<string>);
 

@@ -22,7 +22,7 @@ public class SuspicionTests
     {
         var timeout = Suspicions.Timeout(TimeSpan.FromSeconds(min), TimeSpan.FromSeconds(max), confirmations, expected: 2);
 
-        Assert.Equal(expected, timeout.TotalSeconds, 6);
+        Assert.Equal(expected, timeout.TotalSeconds, tolerance: 1.0 / TimeSpan.TicksPerSecond);
     }
 
     [Theory]

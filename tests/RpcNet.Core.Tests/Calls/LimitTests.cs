@@ -145,7 +145,7 @@ public sealed class LimitTests
     public async Task StreamCalls_OverTheConnectionsLimit_WaitForTheirPlace()
     {
         await using var fixture = await RpcFixture.StartAsync(
-            new RpcServerOptions { Limits = new RpcLimits { CallsPerConnection = 1 } });
+            new RpcServerOptions { MaxConnections = 1, Limits = new RpcLimits { CallsPerConnection = 1 } });
         var running = fixture.Client.FloodAsync(1).GetAsyncEnumerator();
         Assert.True(await Eventually.Soon(running.MoveNextAsync()));
         var waiting = Eventually.All(fixture.Client.RangeAsync(0, 3));
@@ -171,7 +171,7 @@ public sealed class LimitTests
     {
         const int Limit = 4;
         await using var fixture = await RpcFixture.StartAsync(
-            new RpcServerOptions { Limits = new RpcLimits { CallsPerConnection = Limit } });
+            new RpcServerOptions { MaxConnections = 1, Limits = new RpcLimits { CallsPerConnection = Limit } });
         var most = 0;
         using var release = new SemaphoreSlim(0);
         fixture.Service.OnCall = async _ =>
@@ -208,7 +208,7 @@ public sealed class LimitTests
     public async Task StreamCalls_WaitingWhenTheServerDrains_AreRefusedUndispatched()
     {
         await using var fixture = await RpcFixture.StartAsync(
-            new RpcServerOptions { Limits = new RpcLimits { CallsPerConnection = 1 } });
+            new RpcServerOptions { MaxConnections = 1, Limits = new RpcLimits { CallsPerConnection = 1 } });
         var running = fixture.Client.FloodAsync(1).GetAsyncEnumerator();
         Assert.True(await Eventually.Soon(running.MoveNextAsync()));
         var waiting = Eventually.All(fixture.Client.RangeAsync(0, 3));

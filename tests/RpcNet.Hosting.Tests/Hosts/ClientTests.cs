@@ -149,7 +149,7 @@ public sealed class ClientTests : IAsyncLifetime
 
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => client.MeasureAsync(new string('x', 9_000_000), TestContext.Current.CancellationToken).AsTask());
         Assert.Equal(RpcStatusCode.ResourceExhausted, e.Status);
-        Assert.Contains("at most 8000000. Increase the server's limit: RpcNet:Server:MaxMessageBytes", e.Message);
+        Assert.Contains("at most 8000000 bytes. Increase the server's limit: RpcNet:Server:MaxMessageBytes", e.Message);
     }
 
     [Fact(Timeout = 60_000)]
@@ -160,7 +160,7 @@ public sealed class ClientTests : IAsyncLifetime
             services => services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString()), ("RpcNet:Clients:IGreeter:MaxResponseBytes", "2000"));
         var e = await Assert.ThrowsAsync<RpcFaultException>(
             () => small.Services.GetRequiredService<IGreeter>().GreetAsync(name, TestContext.Current.CancellationToken).AsTask());
-        Assert.Contains("at most 2000. Increase the client's limit: RpcNet:Clients:<name>:MaxResponseBytes", e.Message);
+        Assert.Contains("at most 2000 bytes. Increase the client's limit: RpcNet:Clients:<name>:MaxResponseBytes", e.Message);
 
         await using var large = await StartAsync(
             services => services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString()), ("RpcNet:Clients:IGreeter:MaxResponseBytes", "6000000"));

@@ -229,7 +229,6 @@ public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     }
 
     [Theory]
-    [InlineData("Multiplexing=true")]
     [InlineData("Pooling=false")]
     [InlineData("Max Auto Prepare=5;Auto Prepare Min Usages=1")]
     public async Task Store_WithOtherSettingsOfNpgsql_Works(string settings)

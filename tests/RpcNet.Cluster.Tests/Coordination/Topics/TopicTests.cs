@@ -432,7 +432,7 @@ public sealed class TopicTests : IAsyncDisposable
         await PublishAsync("b", 2, 2, bytes: (1024 * 1024) - 30);
         await _members.AdvanceAsync(1);
 
-        Assert.Contains("the limit is 1048576", e.Message);
+        Assert.Contains("the limit of 1048576 bytes", e.Message);
         Assert.Equal(["b2"], Seen("a"));
     }
 
