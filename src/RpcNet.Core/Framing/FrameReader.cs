@@ -313,7 +313,17 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             Memory?.ThrowIfExhausted(size - _buffer.Length);
         }
 
-        var other = BufferPool.Rent(size);
+        byte[] other;
+        try
+        {
+            other = BufferPool.Rent(size);
+        }
+        catch (OutOfMemoryException) when (size < _buffer.Length)
+        {
+            // The larger buffer still works.
+            return;
+        }
+
         _buffer.AsSpan(_start, _end - _start).CopyTo(other);
         _end -= _start;
         _start = 0;

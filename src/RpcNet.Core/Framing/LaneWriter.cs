@@ -139,7 +139,8 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
             }
             catch (OutOfMemoryException e)
             {
-                Break(e);
+                Abort(e);
+                Report(e);
                 return;
             }
 
@@ -175,13 +176,6 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
         {
             return ticket == FrameTicket.Refused || ticket.Batch == _batch;
         }
-    }
-
-    /// <summary>Fails the lane, and with it the connection, because memory has run out.</summary>
-    public void Break(OutOfMemoryException cause)
-    {
-        Abort(cause);
-        Report(cause);
     }
 
     /// <summary>Stops sending. After this, the result of <see cref="IsUnsent"/> doesn't change any more.</summary>

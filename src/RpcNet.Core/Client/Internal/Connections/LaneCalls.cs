@@ -45,9 +45,10 @@ internal sealed class LaneCalls : IDisposable
     {
         _table.Activate(slot, call, call.Deadline);
         var header = FrameHeader.Create(FrameType.Request, flags, extension.Length, payload.Length, call.CallId, methodId);
+        var ticket = FrameTicket.None;
         try
         {
-            var appended = call.Lane.Writer.Append(header, extension, payload, inline: _table.Used <= 2, out var ticket);
+            var appended = call.Lane.Writer.Append(header, extension, payload, inline: _table.Used <= 2, out ticket);
             call.Ticket = ticket;
             if (!appended || _status.Failure is not null)
             {
@@ -57,10 +58,14 @@ internal sealed class LaneCalls : IDisposable
             _deadlines.Arm(call.Deadline);
             call.RegisterCancellation();
         }
+        catch (OutOfMemoryException e) when (ticket == FrameTicket.None)
+        {
+            FailUnsent(call, e);
+        }
         catch (OutOfMemoryException e)
         {
-            // The request may have left. The end of the connection fails the call.
-            call.Lane.Writer.Break(e);
+            call.Ticket = ticket;
+            FailQueued(call, e);
         }
     }
 
@@ -140,6 +145,24 @@ internal sealed class LaneCalls : IDisposable
         if (_table.TryTake(call.CallId) is not null)
         {
             CompleteFailed(call, _status.Failure ?? Faults.Unavailable(_status.DescribeLoss(error: null), mayHaveExecuted: true));
+        }
+    }
+
+    /// <summary>No terminal frame will come for the call, so its slot is freed even if another party has taken it.</summary>
+    private void FailUnsent(LaneAttempt call, OutOfMemoryException cause)
+    {
+        var taken = _table.TryTake(call.CallId);
+        _room.Release(call.CallId);
+        taken?.CompleteWith(Faults.RequestFailure(call.Method, cause));
+    }
+
+    /// <summary>The request may have left already, so the fault must not say that the call didn't run.</summary>
+    private void FailQueued(LaneAttempt call, OutOfMemoryException cause)
+    {
+        if (TryTake(call))
+        {
+            Withdraw(call, CancelReason.Cancelled);
+            call.CompleteWith(cause);
         }
     }
 
