@@ -46,7 +46,9 @@ internal static class LibraryOptions
         var defaults = isCollectible ? new JsonSerializerOptions(ofContract) { Converters = { new GuardedConverters() } } : ofContract;
         if (converter is null)
         {
-            return (JsonTypeInfo<T>)(MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info ?? defaults.GetTypeInfo(typeof(T)));
+            // Names match in any case, as in a minimal API.
+            var own = MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info.Options;
+            return (JsonTypeInfo<T>)(own is null ? defaults : new(own) { PropertyNameCaseInsensitive = true }).GetTypeInfo(typeof(T));
         }
 
         var guarded = new GuardedConverters(converter);

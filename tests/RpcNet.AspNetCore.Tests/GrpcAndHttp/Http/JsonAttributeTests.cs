@@ -51,6 +51,14 @@ public sealed class JsonAttributeTests
     }
 
     [Fact(Timeout = 90_000)]
+    public async Task Names_OfATypeWithRpcJson_MatchInAnyCase()
+    {
+        await using var deployment = await StartAsync();
+
+        Assert.Equal((HttpStatusCode.OK, """{"Age":3}"""), await PostAsync(deployment, "Choose", """{"age":3}"""));
+    }
+
+    [Fact(Timeout = 90_000)]
     public async Task Union_WithCollidingKeys_IsRefused()
     {
         await using var deployment = await StartAsync();
