@@ -51,9 +51,9 @@ public static class MessageCodecs
     /// <summary>For object.</summary>
     public static MessageCodec<object?> Untyped() => UntypedCodec.Instance;
 
-    /// <summary>For a message of Google.Protobuf.</summary>
+    /// <summary>For a message of Google.Protobuf. Without <paramref name="write"/>, it's written by its members.</summary>
     public static MessageCodec<T> Protobuf<T>(
-        MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string, string)[]> fields) =>
+        MessageCodec<T> members, Func<T, byte[]>? write, Func<ReadOnlySequence<byte>, T> parse, Func<(string, string)[]> fields) =>
         new ProtobufCodec<T>(members, write, parse, fields);
 
     /// <summary>Returns a buffer for a part of the message that's being written. Throws if the part exceeds the message's limit.</summary>

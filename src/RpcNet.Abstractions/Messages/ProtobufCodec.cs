@@ -15,7 +15,7 @@ internal interface IProtobufCodec
 
 /// <summary>Writes a message in protobuf's encoding. It also reads a map of the members, which is what JSON becomes.</summary>
 internal sealed class ProtobufCodec<T>(
-    MessageCodec<T> members, Func<T, byte[]> write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
+    MessageCodec<T> members, Func<T, byte[]>? write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
     : MessageCodec<T>, IProtobufCodec, IMemberCheck
 {
     public ITypeShape MembersShape => members.Shape;
@@ -37,6 +37,10 @@ internal sealed class ProtobufCodec<T>(
         if (value is null)
         {
             writer.WriteNil();
+        }
+        else if (write is null)
+        {
+            members.Write(ref writer, value);
         }
         else
         {
