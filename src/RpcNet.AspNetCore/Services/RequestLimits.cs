@@ -19,13 +19,13 @@ internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memor
     private string Setting => field ??= $"{settings.Section}:Server:MaxMessageBytes";
 
     /// <param name="length">The length of a result or an item in MessagePack, as for a client of RpcNet.</param>
-    /// <exception cref="RpcFaultException">ResourceExhausted: it's too large.</exception>
+    /// <exception cref="RpcFaultException">Internal: it's too large. That's the application's fault, and trying again wouldn't help.</exception>
     public void CheckResult(int length)
     {
         if (length > MaxResultBytes)
         {
             var message = $"The result is too large, and this server sends at most {MaxResultBytes} bytes. The limit depends on {Setting}.";
-            throw new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { Origin = FaultOrigin.Local, PublicMessage = message };
+            throw new RpcFaultException(RpcStatusCode.Internal, message) { Origin = FaultOrigin.Local, PublicMessage = message };
         }
     }
 

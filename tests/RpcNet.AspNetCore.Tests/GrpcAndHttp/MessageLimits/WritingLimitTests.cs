@@ -74,8 +74,9 @@ public sealed class WritingLimitTests
         var (_, body) = await PostAsync(Huge);
 
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, (isForwarded ? MaxMebibytes : 2 * MaxMebibytes) << 20);
-        Assert.Contains(nameof(RpcStatusCode.ResourceExhausted), body);
-        Assert.Contains(nameof(RpcStatusCode.ResourceExhausted), (await PostAsync(factor * Above)).Body);
+        var code = isForwarded ? nameof(RpcStatusCode.ResourceExhausted) : nameof(RpcStatusCode.Internal);
+        Assert.Contains(code, body);
+        Assert.Contains(code, (await PostAsync(factor * Above)).Body);
 
         // Outside callers don't learn the settings.
         Assert.Contains(site.Log.Entries, entry => $"{entry}".Contains($"at most {factor * Limit}"));
