@@ -38,7 +38,8 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
 
     public static MemoryBudget Create(long? stated)
     {
-        var heap = new HeapRoom(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, static () => GC.GetTotalMemory(forceFullCollection: false));
+        var heap = new HeapRoom(
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, static () => GC.GetTotalMemory(forceFullCollection: false), GC.Collect);
         return new MemoryBudget(stated, heap);
     }
 
@@ -59,9 +60,17 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
 
     /// <summary>The third level: whether the process would soon run out of memory, so that heavy calls must fail.</summary>
     /// <inheritdoc cref="IsFull"/>
-    /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
-    public bool IsExhausted(long own = 0) =>
-        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
+    /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap must confirm them, without its garbage.</remarks>
+    public bool IsExhausted(long own = 0)
+    {
+        if (!LooksExhausted(own))
+        {
+            return false;
+        }
+
+        heap.RemoveGarbage();
+        return LooksExhausted(own);
+    }
 
     /// <summary>Whether an owner holds so little that no level applies to it.</summary>
     /// <remarks>
@@ -69,4 +78,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// the dynamic threshold of Choudhury and Hahne (1998).
     /// </remarks>
     public bool IsLight(long bytes) => bytes <= AlwaysLightBytes || bytes <= ((Limit / 4 * 5) - Used) / 8;
+
+    private bool LooksExhausted(long own) =>
+        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 }

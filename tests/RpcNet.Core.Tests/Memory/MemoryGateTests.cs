@@ -119,6 +119,19 @@ public sealed class MemoryGateTests
         Assert.Equal(budget.LargestLimit, budget.Limit);
     }
 
+    [Theory]
+    [InlineData(100, false)]
+    [InlineData(170, true)]
+    public void RunningCalls_InANearlyFullHeap_FailOnlyIfThatIsNotGarbage(int liveHeap, bool isExhausted)
+    {
+        _heap = 180 * MiB;
+        var budget = new MemoryBudget(stated: null, new HeapRoom(192 * MiB, () => _heap, collect: () => _heap = liveHeap * MiB));
+
+        budget.Add(60 * MiB);
+
+        Assert.Equal(isExhausted, budget.IsExhausted());
+    }
+
     [Fact]
     public void Counters_ClosedWhileOthersChangeThem_GiveEverythingBack()
     {
