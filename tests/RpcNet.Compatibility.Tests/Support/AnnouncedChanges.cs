@@ -21,7 +21,7 @@ public static class AnnouncedChanges
     /// <summary>Every fact about a log event begins with its id.</summary>
     private static readonly Dictionary<string, string> RemovedEvents = new()
     {
-        ["1021"] = "Events 1021",
+        ["1021"] = "LogManyChannels",
         ["2031"] = "MemberInferred",
         ["2033"] = "SettingsIgnored",
         ["2036"] = "LimitIgnored",
