@@ -15,16 +15,24 @@ internal readonly ref struct AllocationLimit
     /// <summary>The first use of a type also creates its converters.</summary>
     private const int MinObjectBytes = 16 << 20;
 
+    /// <summary>What a reader may allocate between two checks of the heap.</summary>
+    private const int StepBytes = 4 << 20;
+
     /// <summary>0 without a limit.</summary>
     [ThreadStatic]
     private static long _ceiling;
+
+    [ThreadStatic]
+    private static long _nextStep;
 
     private readonly long _outer;
 
     public AllocationLimit(long maxBytes)
     {
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
         _outer = _ceiling;
-        _ceiling = GC.GetAllocatedBytesForCurrentThread() + maxBytes;
+        _ceiling = allocated + maxBytes;
+        _nextStep = _outer == 0 ? allocated + StepBytes : _nextStep;
     }
 
     public static bool IsSet => _ceiling != 0;
@@ -34,12 +42,25 @@ internal readonly ref struct AllocationLimit
 
     /// <param name="planned">The bytes that the caller is about to allocate.</param>
     /// <exception cref="ExpansionException">The thread allocates more than its limit.</exception>
+    /// <exception cref="InsufficientMemoryException">The message is large, and the heap is nearly full.</exception>
     public static void Check(long planned = 0)
     {
-        if (IsSet && GC.GetAllocatedBytesForCurrentThread() + planned > _ceiling)
+        if (!IsSet)
+        {
+            return;
+        }
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        if (allocated + planned > _ceiling)
         {
             _ceiling = Passed;
             throw new ExpansionException("The objects take too much memory.", isOfObjects: true);
+        }
+
+        if (allocated + planned > _nextStep)
+        {
+            HeapMargin.Ensure(planned);
+            _nextStep = allocated + planned + StepBytes;
         }
     }
 

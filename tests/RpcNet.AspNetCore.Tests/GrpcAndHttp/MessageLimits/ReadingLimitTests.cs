@@ -48,6 +48,8 @@ public sealed class ReadingLimitTests
         ("protobuf", static n => new() { Protobuf = new() { Notes = { Items(n, static i => new Doors.Protos.Note { Text = $"n{i}" }) } } }),
     ];
 
+    public static TheoryData<string> Readers => new(Members);
+
     /// <summary>Without the limit, the objects would take more than twice as much.</summary>
     [Theory]
     [InlineData(Place.Request, false)]
@@ -87,17 +89,40 @@ public sealed class ReadingLimitTests
             await rows.SendAsync(place, nameof(Batch.Generated), AtLimit * 98 / 100);
         });
 
-    [Fact(Timeout = 300_000)]
-    [Tier(Tier.Nightly)]
-    public Task EachReader_SurvivesAFullMessage_InASmallHeap() => CappedProcess.RunAsync(Allocations.SmallHeapMebibytes, async () =>
-    {
-        await using var rows = await RowsFixture.StartAsync(Default);
-        foreach (var member in Members)
+    /// <summary>Any thread's allocation can fail in a full heap, and that can end the process.</summary>
+    [Theory(Timeout = 300_000)]
+    [InlineData(Place.Request)]
+    [TierData(Tier.Nightly, Place.RequestItem)]
+    [TierData(Tier.Nightly, Place.Response)]
+    [TierData(Tier.Nightly, Place.ResponseItem)]
+    public Task Rows_BesideALargeCache_StopBeforeTheHeapIsFull(Place place) =>
+        CappedProcess.RunAsync(Allocations.SmallHeapMebibytes, async () =>
         {
+            await using var rows = await RowsFixture.StartAsync(Default);
+            var cache = Enumerable.Range(0, 110).Select(static _ => new byte[1 << 20]).ToList();
+            var failedAllocations = 0;
+            AppDomain.CurrentDomain.FirstChanceException += (_, e) =>
+                failedAllocations += e.Exception.GetType() == typeof(OutOfMemoryException) ? 1 : 0;
+
+            Task SendAsync() => rows.SendAsync(place, nameof(Batch.Generated), count: 400_000);
+            await Allocations.AssertStopsAsync($"{place}", maxMebibytes: 80, SendAsync, "ran out of memory");
+
+            // The garbage of the refused message doesn't count against the next one.
+            await rows.SendAsync(place, nameof(Batch.Generated), count: 30_000);
+            Assert.Equal(0, failedAllocations);
+            GC.KeepAlive(cache);
+        });
+
+    /// <summary>Each has its own process, because the arrays that Nerdbank.MessagePack pools keep their items for a while.</summary>
+    [Theory(Timeout = 300_000)]
+    [Tier(Tier.Nightly)]
+    [MemberData(nameof(Readers))]
+    public Task EachReader_SurvivesAFullMessage_InASmallHeap(string member) =>
+        CappedProcess.RunAsync(Allocations.SmallHeapMebibytes, async () =>
+        {
+            await using var rows = await RowsFixture.StartAsync(Default);
             await AssertStopsAsync(rows, Place.Request, member, count: 800_000, Default, maxMebibytes: 150);
-            TestContext.Current.TestOutputHelper!.WriteLine($"{GC.GetTotalMemory(forceFullCollection: true) >> 20} MiB are alive");
-        }
-    });
+        });
 
     [Theory(Timeout = 300_000)]
     [InlineData(Small, false)]

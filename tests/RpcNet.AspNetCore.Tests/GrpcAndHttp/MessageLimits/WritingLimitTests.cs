@@ -79,7 +79,8 @@ public sealed class WritingLimitTests
         Assert.Contains(code, (await PostAsync(factor * Above)).Body);
 
         // Outside callers don't learn the settings.
-        Assert.Contains(site.Log.Entries, entry => $"{entry}".Contains($"at most {factor * Limit}"));
+        var logged = isForwarded ? site.Log.Entries.Select(static entry => entry.Text) : site.Log.Exceptions;
+        Assert.Contains(logged, text => text.Contains($"at most {factor * Limit}"));
     }
 
     [Fact]
