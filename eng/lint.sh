@@ -58,7 +58,7 @@ check_shell() {
 }
 
 check_javascript() {
-  command -v npm >/dev/null || { skip "JavaScript: install Node.js."; return; }
+  command -v npm >/dev/null || { skip "JavaScript: install Node.js 26."; return; }
   npm install --prefix eng/lint --no-package-lock --no-audit --no-fund --ignore-scripts --loglevel=error || return
   local modules=eng/lint/node_modules result=0 report
   $modules/.bin/eslint --config eng/lint/eslint.config.mjs --max-warnings 0 "$@" || result=1

@@ -74,6 +74,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: ./run-tests.sh
       - uses: actions/upload-artifact@v4
         if: failure()

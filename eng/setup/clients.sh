@@ -19,7 +19,7 @@ fetch_conda() {
 
 fetch_npm() {
   [[ ! -f $folder/node_modules/.package-lock.json ]] || return 0
-  command -v npm >/dev/null || { say "install Node.js to test with @grpc/grpc-js and openapi-typescript."; return 1; }
+  command -v npm >/dev/null || { say "install Node.js 26 to test with @grpc/grpc-js and openapi-typescript."; return 1; }
   say "fetching @grpc/grpc-js and openapi-typescript"
   mkdir -p "$folder"
   npm install --prefix "$folder" --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error \
