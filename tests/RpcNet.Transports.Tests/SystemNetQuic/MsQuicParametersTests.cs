@@ -133,7 +133,7 @@ public sealed class MsQuicParametersTests
     }
 
     [Theory]
-    [InlineData(10, true)]
+    [InlineData(11, true)]
     [InlineData(99, false)]
     public async Task Connections_OnAnyRuntime_CarryData_AndOnlyACheckedOneWatchesPeers(int runtime, bool isChecked)
     {
