@@ -39,6 +39,8 @@ internal sealed class ClusterObserver(
         Round round;
         try
         {
+            // The first questions must already ask for traffic.
+            _trafficWatchers += traffic ? 1 : 0;
             if (_watchers == 0 || _running.IsCompleted)
             {
                 await StopAsync().ConfigureAwait(false);
@@ -49,7 +51,6 @@ internal sealed class ClusterObserver(
 
             round = _latest;
             _watchers++;
-            _trafficWatchers += traffic ? 1 : 0;
         }
         finally
         {
