@@ -46,9 +46,8 @@ internal static class LibraryOptions
         var defaults = isCollectible ? new JsonSerializerOptions(ofContract) { Converters = { new GuardedConverters() } } : ofContract;
         if (converter is null)
         {
-            // Names match in any case, as in a minimal API.
-            var own = MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info.Options;
-            return (JsonTypeInfo<T>)(own is null ? defaults : new(own) { PropertyNameCaseInsensitive = true }).GetTypeInfo(typeof(T));
+            var own = MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info;
+            return (JsonTypeInfo<T>)(own is null ? defaults.GetTypeInfo(typeof(T)) : JsonCase.Relax(own));
         }
 
         var guarded = new GuardedConverters(converter);

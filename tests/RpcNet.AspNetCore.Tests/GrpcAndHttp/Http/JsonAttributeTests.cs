@@ -15,6 +15,8 @@ public interface IAttributed
 
     Task<JsonAttributeTests.Extended> ExtendAsync(JsonAttributeTests.Extended value, CancellationToken cancellationToken = default);
 
+    Task<JsonAttributeTests.Feed> FeedAsync(JsonAttributeTests.Feed value, CancellationToken cancellationToken = default);
+
     Task<int> CountAsync([JsonAttributeTests.Known] IAsyncEnumerable<int> ids, CancellationToken cancellationToken = default);
 
     Task FindAsync([JsonAttributeTests.Known] int value, CancellationToken cancellationToken = default);
@@ -56,6 +58,15 @@ public sealed class JsonAttributeTests
         await using var deployment = await StartAsync();
 
         Assert.Equal((HttpStatusCode.OK, """{"Age":3}"""), await PostAsync(deployment, "Choose", """{"age":3}"""));
+    }
+
+    [Fact(Timeout = 90_000)]
+    public async Task Names_OfATypeWithRpcJson_ThatDifferOnlyInCase_StayApart()
+    {
+        const string Json = """{"Ticks":[{"e":"trade","E":5}]}""";
+        await using var deployment = await StartAsync();
+
+        Assert.Equal((HttpStatusCode.OK, Json), await PostAsync(deployment, "Feed", Json));
     }
 
     [Fact(Timeout = 90_000)]
@@ -119,6 +130,11 @@ public sealed class JsonAttributeTests
     [RpcJson]
     public union Choice(string, bool, Dog, HashSet<long>);
 
+    [RpcJson]
+    public sealed record Feed(List<Tick> Ticks);
+
+    public sealed record Tick([property: JsonPropertyName("e")] string Kind, [property: JsonPropertyName("E")] int Time);
+
     public sealed class Extended
     {
         public Choice Choice { get; set; }
@@ -146,6 +162,8 @@ public sealed class JsonAttributeTests
         public Task<Choice> ChooseAsync(Choice value, CancellationToken cancellationToken) => Task.FromResult(value);
 
         public Task<Extended> ExtendAsync(Extended value, CancellationToken cancellationToken) => Task.FromResult(value);
+
+        public Task<Feed> FeedAsync(Feed value, CancellationToken cancellationToken) => Task.FromResult(value);
 
         public async Task<int> CountAsync(IAsyncEnumerable<int> ids, CancellationToken cancellationToken) =>
             await ids.CountAsync(cancellationToken);
