@@ -57,10 +57,10 @@ internal readonly ref struct AllocationLimit
             throw new ExpansionException("The objects take too much memory.", isOfObjects: true);
         }
 
-        if (allocated + planned > _nextStep)
+        if (allocated > _nextStep)
         {
-            HeapMargin.Ensure(planned);
-            _nextStep = allocated + planned + StepBytes;
+            HeapMargin.Ensure();
+            _nextStep = allocated + StepBytes;
         }
     }
 

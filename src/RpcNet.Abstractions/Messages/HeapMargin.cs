@@ -4,25 +4,25 @@ namespace RpcNet.Messages;
 /// <remarks>Each message has its limit, but several can be read at once, or beside a large cache.</remarks>
 internal static class HeapMargin
 {
-    /// <summary>Room for the readers' next steps, and for the rest of the process.</summary>
-    private const int MarginBytes = 24 << 20;
+    private static readonly long Limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    private static readonly long Ceiling = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - MarginBytes;
+    /// <summary>Leaves room for the readers' next steps, and for the rest of the process.</summary>
+    private static readonly long Ceiling = Limit - Math.Min(Limit / 12, 32 << 20);
 
-    /// <exception cref="InsufficientMemoryException">Even without garbage, the heap has no room for the planned bytes.</exception>
-    public static void Ensure(long planned)
+    private static bool HasRoom => GC.GetTotalMemory(forceFullCollection: false) < Ceiling;
+
+    /// <exception cref="InsufficientMemoryException">Even without garbage, the heap is nearly full.</exception>
+    public static void Ensure()
     {
-        if (HasRoom(planned))
+        if (HasRoom)
         {
             return;
         }
 
         GC.Collect();
-        if (!HasRoom(planned))
+        if (!HasRoom)
         {
             throw new InsufficientMemoryException("The heap has no room for the message's objects.");
         }
     }
-
-    private static bool HasRoom(long planned) => GC.GetTotalMemory(forceFullCollection: false) + planned < Ceiling;
 }
