@@ -7,7 +7,7 @@ internal static class HeapMargin
     private static readonly long Limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>Leaves room for the readers' next steps, and for the rest of the process.</summary>
-    private static readonly long Ceiling = Limit - Math.Min(Limit / 12, 32 << 20);
+    private static readonly long Ceiling = Limit - Math.Min(Limit / 8, 32 << 20);
 
     private static bool HasRoom => GC.GetTotalMemory(forceFullCollection: false) < Ceiling;
 
