@@ -26,17 +26,28 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
 
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 
-    public bool IsNearlyFull() => measure() >= limit - Math.Max(limit / 8, SmallestMargin);
+    /// <summary>Garbage doesn't count, except for what was allocated since the last collection.</summary>
+    /// <remarks>The runtime would collect it only in a full heap. That's too late where native memory needs the reserve.</remarks>
+    public bool IsNearlyFull()
+    {
+        if (measure() < Bytes)
+        {
+            return false;
+        }
 
-    /// <summary>Makes sure that at most a sixteenth of the heap's limit has been allocated since garbage was collected.</summary>
-    public void RemoveGarbage()
+        RemoveGarbage();
+        return measure() >= limit - Math.Max(limit / 8, SmallestMargin);
+    }
+
+    /// <summary>Collects at most once for each 1/32 of the heap's limit that is allocated.</summary>
+    private void RemoveGarbage()
     {
         lock (_gate)
         {
             var allocated = GC.GetTotalAllocatedBytes();
             if (allocated >= _nextCollection)
             {
-                _nextCollection = allocated + (limit / 16);
+                _nextCollection = allocated + (limit / 32);
                 collect?.Invoke();
             }
         }

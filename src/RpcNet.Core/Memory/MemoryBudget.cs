@@ -60,17 +60,9 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
 
     /// <summary>The third level: whether the process would soon run out of memory, so that heavy calls must fail.</summary>
     /// <inheritdoc cref="IsFull"/>
-    /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap must confirm them, without its garbage.</remarks>
-    public bool IsExhausted(long own = 0)
-    {
-        if (!LooksExhausted(own))
-        {
-            return false;
-        }
-
-        heap.RemoveGarbage();
-        return LooksExhausted(own);
-    }
+    /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
+    public bool IsExhausted(long own = 0) =>
+        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 
     /// <summary>Whether an owner holds so little that no level applies to it.</summary>
     /// <remarks>
@@ -78,7 +70,4 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// the dynamic threshold of Choudhury and Hahne (1998).
     /// </remarks>
     public bool IsLight(long bytes) => bytes <= AlwaysLightBytes || bytes <= ((Limit / 4 * 5) - Used) / 8;
-
-    private bool LooksExhausted(long own) =>
-        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 }
