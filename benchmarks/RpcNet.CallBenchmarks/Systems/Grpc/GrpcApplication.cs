@@ -54,6 +54,9 @@ internal sealed class GrpcApplication : IApplication
             {
                 // As in the handler that a channel makes for itself.
                 EnableMultipleHttp2Connections = true,
+
+                // Otherwise it would close its connections while their quiet is measured.
+                PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
                 SslOptions = { ClientCertificates = [identity], CertificateChainPolicy = trust },
             },
         }));
