@@ -34,6 +34,8 @@ exec 9>"$folder/lock"
 
 if [[ ! -f $folder/unpacked ]]; then
   git archive "$commit" | tar -xf - -C "$folder"
+  # The release asks for the SDK of .NET 10.
+  rm "$folder/global.json"
   # It saves a download, if the release asks for the same library.
   [[ ! -d artifacts/ngtcp2/files ]] || tar -cf - artifacts/ngtcp2/files | tar -xf - -C "$folder"
   touch "$folder/unpacked"
