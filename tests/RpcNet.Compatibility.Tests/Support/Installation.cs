@@ -35,7 +35,9 @@ public sealed class Installation(string sources, string binaries, DirectoryInfo 
     public ProcessStartInfo Prepare(string probe, string folder, string[] settings)
     {
         var start = new ProcessStartInfo("dotnet", [Path.Combine(binaries, $"{App}.dll"), probe, .. settings])
-            { WorkingDirectory = folder };
+        {
+            WorkingDirectory = folder,
+        };
         start.Environment["HOME"] = start.Environment["XDG_DATA_HOME"] = folder;
         foreach (var variable in (string[])["RPCNET_CLUSTER", "RPCNET_CERTS", "RPCNET_TOKEN"])
         {
