@@ -39,7 +39,12 @@ internal sealed class ChunkReader
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            ThrowIfClosed();
+            // Closing can cancel the read before it has stored its task.
+            lock (_gate)
+            {
+                ThrowIfClosed();
+            }
+
             throw;
         }
     }
@@ -115,7 +120,7 @@ internal sealed class ChunkReader
     private void ThrowIfClosed()
     {
         _callToken.ThrowIfCancellationRequested();
-        if (Volatile.Read(ref _closing) is not null)
+        if (_closing is not null)
         {
             throw new ObjectDisposedException(nameof(Stream), "The stream was disposed, or the handler that received it has returned.");
         }
