@@ -22,7 +22,7 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
     public long Bytes { get; } = limit - Math.Clamp(RuntimeBytes - (limit / 3), limit / 8, limit / 2);
 
     /// <summary>What calls can use even if the heap is nearly full.</summary>
-    public long GuaranteedBytes { get; } = limit / 8;
+    public long GuaranteedBytes { get; } = Math.Max(limit / 16, Math.Min(limit / 8, 24 << 20));
 
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 

@@ -103,8 +103,8 @@ public sealed class MemoryGateTests
     [InlineData(384, 0, 30, 252)]
     [InlineData(768, 0, 30, 504)]
     [InlineData(384, 335, 100, 252)]
-    [InlineData(384, 336, 47, 252)]
-    [InlineData(384, 336, 48, 48)]
+    [InlineData(384, 336, 23, 252)]
+    [InlineData(768, 672, 48, 48)]
     [InlineData(192, 155, 30, 81)]
     [InlineData(192, 156, 30, 24)]
     public void DefaultBudget_IsFixed_UnlessCallsHoldMuchOfANearlyFullHeap(int heapLimit, int heapSize, int counted, int limit)
