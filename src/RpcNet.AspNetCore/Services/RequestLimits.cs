@@ -19,7 +19,7 @@ internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memor
     private string Setting => field ??= $"{settings.Section}:Server:MaxMessageBytes";
 
     /// <param name="length">The length of a result or an item in MessagePack, as for a client of RpcNet.</param>
-    /// <exception cref="RpcFaultException">Internal: it's too large. That's the application's fault, and trying again wouldn't help.</exception>
+    /// <exception cref="RpcFaultException">Internal: it's too large. Trying again wouldn't help.</exception>
     public void CheckResult(int length)
     {
         if (length > MaxResultBytes)
