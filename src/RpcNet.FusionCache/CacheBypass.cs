@@ -109,7 +109,7 @@ internal sealed partial class CacheBypass(IClusterTopic<CacheNotice> topic, Fusi
         6202,
         LogLevel.Warning,
         "The cache {Cache} keeps no values, because RpcNet's backplane doesn't support FusionCache {Version}. "
-            + "Use FusionCache 2.9.0, or update RpcNet")]
+            + "Use FusionCache 2.10.0, or update RpcNet")]
     private static partial void LogBypassed(ILogger logger, string cache, Version? version);
 
     /// <summary>Reads and writes only tags. Writing a value removes its key.</summary>

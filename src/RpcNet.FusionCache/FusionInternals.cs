@@ -19,7 +19,7 @@ internal static class FusionInternals
     public static Version? Version { get; } = typeof(FusionCache).Assembly.GetName().Version;
 
     /// <summary>The backplane also relies on the order of FusionCache's steps, which only the version can vouch for.</summary>
-    public static bool AreKnown { get; } = Version is { Major: 2, Minor: 9 } && TryAccessors();
+    public static bool AreKnown { get; } = Version is { Major: 2, Minor: 10 } && TryAccessors();
 
     public static long TimeOfDay => TimeProvider.System.GetUtcNow().UtcTicks;
 

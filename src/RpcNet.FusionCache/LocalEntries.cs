@@ -122,7 +122,7 @@ internal sealed class LocalEntries(IMemoryCache memory, Loads loads, FusionCache
     /// <summary>The memory cache may be the application's, and one of our own holds nothing but memory.</summary>
     public void Dispose() => DropAll();
 
-    /// <summary>FusionCache overwrites its field with the time of day, or with the result of a slow read.</summary>
+    /// <summary>FusionCache takes its field from the time of day or a slow read, and both can be before the stamp.</summary>
     private static void RestoreClear(ref long field, long clearedAt)
     {
         if (field is >= 0 and var seen && seen < clearedAt)
