@@ -4,7 +4,8 @@ namespace RpcNet.Memory;
 /// <param name="limit">The memory that the runtime allows the heap.</param>
 /// <param name="measure">Returns the size of the heap, with its garbage. It takes a lock of the runtime.</param>
 /// <param name="collect">Collects all garbage; null if the heap has none.</param>
-internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect = null)
+/// <param name="countCollections">Returns the number of full collections so far; null if there are none.</param>
+internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect = null, Func<int>? countCollections = null)
 {
     /// <summary>Code, threads, native libraries and fresh garbage take about this much of a container.</summary>
     private const int RuntimeBytes = 148 << 20;
@@ -17,6 +18,9 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
     /// <summary>What the process must have allocated in all before the next collection.</summary>
     private long _nextCollection;
 
+    private long _otherBytes = long.MaxValue;
+    private int _collections;
+
     /// <summary>The heap's limit less a reserve for garbage.</summary>
     /// <remarks>.NET leaves a quarter of a container outside of the heap. A small container needs a larger reserve.</remarks>
     public long Bytes { get; } = limit - Math.Clamp(RuntimeBytes - (limit / 3), limit / 8, limit / 2);
@@ -24,19 +28,38 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
     /// <summary>What calls can use even if the heap is nearly full.</summary>
     public long GuaranteedBytes { get; } = Math.Max(limit / 16, Math.Min(limit / 8, 24 << 20));
 
+    private long NearlyFullBytes => limit - Math.Max(limit / 8, SmallestMargin);
+
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 
-    /// <summary>Garbage doesn't count, except for what was allocated since the last collection.</summary>
-    /// <remarks>The runtime would collect it only in a full heap. That's too late where native memory needs the reserve.</remarks>
-    public bool IsNearlyFull()
+    public bool IsNearlyFull() => MeasureWithLittleGarbage() >= NearlyFullBytes;
+
+    /// <summary>Returns what calls can hold until the heap is nearly full, beside the application's own data.</summary>
+    /// <param name="heldBytes">What calls hold in the heap now.</param>
+    /// <remarks>Garbage only adds to the heap, so the smallest size since the last full collection is the best estimate.</remarks>
+    public long FindSpace(long heldBytes)
     {
-        if (measure() < Bytes)
+        var other = MeasureWithLittleGarbage() - heldBytes;
+        var collections = countCollections?.Invoke() ?? 0;
+        lock (_gate)
         {
-            return false;
+            _otherBytes = collections == _collections ? Math.Min(_otherBytes, other) : other;
+            _collections = collections;
+            return NearlyFullBytes - _otherBytes;
+        }
+    }
+
+    /// <summary>The runtime would collect only in a full heap. That's too late where native memory needs the reserve.</summary>
+    private long MeasureWithLittleGarbage()
+    {
+        var size = measure();
+        if (size < Bytes)
+        {
+            return size;
         }
 
         RemoveGarbage();
-        return measure() >= limit - Math.Max(limit / 8, SmallestMargin);
+        return measure();
     }
 
     /// <summary>Collects at most once for each 1/32 of the heap's limit that is allocated.</summary>

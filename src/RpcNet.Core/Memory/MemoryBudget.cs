@@ -19,7 +19,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
 
     public long Limit => stated ?? DefaultLimit;
 
-    /// <summary>The budget while the heap isn't nearly full.</summary>
+    /// <summary>The budget of a process that has little data of its own.</summary>
     public long LargestLimit => stated ?? FixedLimit;
 
     public long Used => Volatile.Read(ref _used);
@@ -34,13 +34,28 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     private long FixedLimit => heap.Bytes / 4 * 3;
 
     /// <summary>A fixed limit alone can't protect a process whose own data takes much of the heap.</summary>
-    private long DefaultLimit => Used >= heap.GuaranteedBytes && heap.IsNearlyFull() ? heap.GuaranteedBytes : FixedLimit;
+    private long DefaultLimit => Used < heap.GuaranteedBytes
+        ? FixedLimit
+        : Math.Clamp(heap.FindSpace(Used - Volatile.Read(ref _native)) / 4 * 3, heap.GuaranteedBytes, FixedLimit);
+
+    /// <summary>The estimate of the application's data can be too high. That may delay new calls, but must not fail running ones.</summary>
+    private long LimitForRunningCalls => Used >= heap.GuaranteedBytes && heap.IsNearlyFull() ? DefaultLimit : FixedLimit;
 
     public static MemoryBudget Create(long? stated)
     {
         var heap = new HeapRoom(
-            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, static () => GC.GetTotalMemory(forceFullCollection: false), GC.Collect);
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
+            static () => GC.GetTotalMemory(forceFullCollection: false),
+            Collect,
+            static () => GC.CollectionCount(GC.MaxGeneration));
         return new MemoryBudget(stated, heap);
+
+        // Idle buffers would count as the application's data.
+        static void Collect()
+        {
+            LargeBuffers.Shared.Clear();
+            GC.Collect();
+        }
     }
 
     public void Add(long bytes, bool isNative = false)
@@ -62,7 +77,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <inheritdoc cref="IsFull"/>
     /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
     public bool IsExhausted(long own = 0) =>
-        Used - own >= Math.Max(stated ?? 0, DefaultLimit) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
+        Used - own >= Math.Max(stated ?? 0, LimitForRunningCalls) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 
     /// <summary>Whether an owner holds so little that no level applies to it.</summary>
     /// <remarks>

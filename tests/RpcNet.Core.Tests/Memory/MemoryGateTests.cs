@@ -102,12 +102,12 @@ public sealed class MemoryGateTests
     [InlineData(192, 0, 30, 81)]
     [InlineData(384, 0, 30, 252)]
     [InlineData(768, 0, 30, 504)]
-    [InlineData(384, 335, 100, 252)]
     [InlineData(384, 336, 23, 252)]
+    [InlineData(384, 286, 30, 60)]
+    [InlineData(384, 316, 60, 60)]
     [InlineData(768, 672, 48, 48)]
-    [InlineData(192, 155, 30, 81)]
     [InlineData(192, 156, 30, 24)]
-    public void DefaultBudget_IsFixed_UnlessCallsHoldMuchOfANearlyFullHeap(int heapLimit, int heapSize, int counted, int limit)
+    public void DefaultBudget_IsFixed_UnlessTheApplicationsDataLeavesLess(int heapLimit, int heapSize, int counted, int limit)
     {
         _heap = (long)heapSize * MiB;
         var budget = new MemoryBudget(stated: null, new HeapRoom((long)heapLimit * MiB, () => _heap));
@@ -117,6 +117,22 @@ public sealed class MemoryGateTests
 
         _heap = 0;
         Assert.Equal(budget.LargestLimit, budget.Limit);
+    }
+
+    [Fact]
+    public void DefaultBudget_IgnoresGarbage_AndFollowsDataThatSurvivesACollection()
+    {
+        var collections = 0;
+        var budget = new MemoryBudget(stated: null, new HeapRoom(384 * MiB, () => _heap, countCollections: () => collections));
+        budget.Add(30 * MiB);
+        _heap = 206 * MiB;
+        Assert.Equal(120 * MiB, budget.Limit);
+
+        _heap = 286 * MiB;
+        Assert.Equal(120 * MiB, budget.Limit);
+
+        collections++;
+        Assert.Equal(60 * MiB, budget.Limit);
     }
 
     [Theory]

@@ -59,6 +59,18 @@ public sealed class FittingWorkTests
 
     [Theory]
     [Tier(Tier.Nightly)]
+    [InlineData(512, false)]
+    [InlineData(512, true)]
+    [InlineData(1024, false)]
+    public async Task Server_WithACacheOfHalfItsContainer_QueuesABurstInsteadOfFailingIt(int container, bool hasServerGC)
+    {
+        var load = new Load("echo", Calls: container * 3 / 5, MiB) { WaitSeconds = 0.2 };
+
+        AssertOutcomes(await RunAsync(new Workload(container, load) { CacheMiB = container / 2, HasServerGC = hasServerGC }), "ok");
+    }
+
+    [Theory]
+    [Tier(Tier.Nightly)]
     [MemberData(nameof(Names))]
     public async Task Program_ThatFits_FailsNoCall(string name) => AssertOutcomes(await RunAsync(Programs[name]), "ok");
 

@@ -39,6 +39,7 @@ internal sealed class Calls(Load load, Pause pause, HttpClient web)
     private async Task<long> TransferAsync(ITransfers server) => load.Kind switch
     {
         "put" => await server.PutAsync(load.HasFilter ? CreateData(load.Bytes) : _data, pause),
+        "echo" => (await server.EchoAsync(_data, pause)).Length,
         "job" => await server.RunJobAsync(_data, pause),
         "put-items" => await server.PutItemsAsync(CreateItems(after: Pause.None), readFirst: 1, pause),
         "put-unread" => await server.PutItemsAsync(CreateItems(after: Pause.None), readFirst: 0, pause),

@@ -7,6 +7,8 @@ public interface ITransfers
 
     ValueTask<long> PutAsync(byte[] data, Pause pause);
 
+    ValueTask<byte[]> EchoAsync(byte[] data, Pause pause);
+
     [RpcConcurrencyLimit(2, MaxWaiting = 1000)]
     ValueTask<long> RunJobAsync(byte[] data, Pause pause);
 
@@ -78,6 +80,12 @@ public sealed class Transfers : ITransfers
     {
         await pause.WaitAsync();
         return data.Length;
+    }
+
+    public async ValueTask<byte[]> EchoAsync(byte[] data, Pause pause)
+    {
+        await pause.WaitAsync();
+        return data;
     }
 
     public ValueTask<long> RunJobAsync(byte[] data, Pause pause) => PutAsync(data, pause);
