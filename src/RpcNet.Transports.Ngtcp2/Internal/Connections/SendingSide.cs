@@ -315,9 +315,10 @@ internal struct SendingSide(Lock gate, bool exists, ChunkAccount chunks, int buf
     /// </summary>
     public void AdjustBorrowed(SendScheduler lender, RoundTrips roundTrips)
     {
-        if (_isWritePending && Space < _rest.Length && !roundTrips.IsShort)
+        // The space depends on the budget, which can change between two looks.
+        if (_isWritePending && !roundTrips.IsShort && _rest.Length - Space is > 0 and var lacking)
         {
-            _borrowed += lender.Lend(_rest.Length - Space);
+            _borrowed += lender.Lend(lacking);
         }
         else if (!IsWritable && _borrowed > 0)
         {
