@@ -10,6 +10,9 @@ namespace RpcNet.Testing.VirtualTime;
 /// </summary>
 internal sealed class Pump : IDisposable
 {
+    /// <summary>Until the process's first check has ended, the thread pool may not report the work that a test queues.</summary>
+    private static readonly TaskCompletionSource s_firstCheck = new();
+
     private readonly WorkTracker _tracker = new();
     private readonly BlockingCollection<Command> _commands = [];
     private readonly TimeSpan _patience;
@@ -24,6 +27,7 @@ internal sealed class Pump : IDisposable
         _patience = patience;
         _thread = new Thread(Run) { IsBackground = true, Name = "RpcTestCluster clock" };
         _thread.UnsafeStart();
+        s_firstCheck.Task.Wait();
     }
 
     public VirtualClock Clock { get; }
@@ -95,6 +99,7 @@ internal sealed class Pump : IDisposable
             unsupported = ExceptionDispatchInfo.Capture(e);
         }
 
+        s_firstCheck.TrySetResult();
         foreach (var command in _commands.GetConsumingEnumerable())
         {
             try

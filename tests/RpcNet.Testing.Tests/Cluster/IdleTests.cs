@@ -39,6 +39,25 @@ public sealed class IdleTests
     }
 
     [Fact]
+    public async Task Work_RightAfterTheClusterWasCreated_IsCounted()
+    {
+        using var noise = new PoolNoise();
+        await using var cluster = new RpcTestCluster();
+        var before = cluster.Tracker.Queued;
+
+        var work = cluster.RunAsync(static () => Task.CompletedTask);
+
+        Assert.True(cluster.Tracker.Queued > before);
+        await work;
+    }
+
+    /// <summary>The thread pool is slow to notice the first cluster of a process.</summary>
+    [Fact]
+    [Tier(Tier.Nightly)]
+    public Task Work_OfAProcessesFirstCluster_IsCounted() =>
+        new ChangedLibraries().RunAsync($"*.{nameof(Work_RightAfterTheClusterWasCreated_IsCounted)}");
+
+    [Fact]
     public async Task Advance_WorkOfATestThatNeverEnteredTheCluster_IsWaitedForFromItsFirstStepOn()
     {
         await using var cluster = new RpcTestCluster();
