@@ -57,7 +57,16 @@ public sealed class FailingServerTests
                     .AddEmbeddingGenerator("vectors", _ => Clients.Embeddings(api, server)));
             }
 
-            await Task.WhenAll(Enumerable.Range(0, Callers).Select(async i =>
+            // The balancer may give a whole burst to the healthy worker. No call of any burst may fail.
+            await Eventually.True(
+                async () =>
+                {
+                    await Task.WhenAll(Enumerable.Range(0, Callers).Select(CallAsync));
+                    return failure == "unreachable" || !failing.Requests.IsEmpty;
+                },
+                () => $"{failure}: no call has reached the failing server.");
+
+            async Task CallAsync(int i)
             {
                 // Behind middleware, the client itself sleeps through a pause.
                 var options = new ChatOptions { ModelId = i % 4 < 2 || failure == "429 with a pause" ? "plain" : "wrapped" };
@@ -73,8 +82,7 @@ public sealed class FailingServerTests
                 {
                     Assert.Fail($"{failure}, {options.ModelId}, call {i}: {(e as RpcFaultException)?.Status} {e.Message}");
                 }
-            }));
-            Assert.True(failure == "unreachable" || !failing.Requests.IsEmpty, failure);
+            }
         }));
     }
 
