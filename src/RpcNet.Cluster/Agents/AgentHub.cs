@@ -156,7 +156,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         {
             if (await AdmitAsync(client, cancellationToken).ConfigureAwait(false))
             {
-                var service = new HubService(Agents, Memory, time, logger);
+                var service = new HubService(Agents, Memory, () => IsStopping, time, logger);
                 var serving = client.Agent is { } agent
                     ? service.HoldAsync(client, agent, ended.Token)
                     : service.ServeCallerAsync(client, ended.Token);

@@ -10,7 +10,7 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Cluster.Agents;
 
 /// <summary>Serves the agents and callers that a hub has admitted, until their connections end.</summary>
-internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProvider time, ILogger logger)
+internal sealed class HubService(AgentList agents, MemoryBudget memory, Func<bool> isStopping, TimeProvider time, ILogger logger)
 {
     public async Task HoldAsync(HubClient client, HeldAgent agent, CancellationToken ended)
     {
@@ -74,7 +74,7 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
         var stream = await agent.OpenAsync(limit.Token).ConfigureAwait(false);
         try
         {
-            await Relay.RunAsync(caller, stream, memory).ConfigureAwait(false);
+            await Relay.RunAsync(caller, stream, memory, isStopping).ConfigureAwait(false);
         }
         finally
         {

@@ -1,3 +1,4 @@
+using RpcNet.Framing;
 using RpcNet.Memory;
 using RpcNet.Transports;
 
@@ -10,17 +11,18 @@ internal static class Relay
     private const int BusyBytes = 32 * 1024;
 
     /// <summary>Completes when the caller has all of the agent's bytes or has given up. The agent can't keep it running.</summary>
-    public static async Task RunAsync(ITransportStream caller, ITransportStream agent, MemoryBudget budget)
+    /// <param name="isStopping">Whether the hub stops. A caller then doesn't take the loss of its agent for a crash.</param>
+    public static async Task RunAsync(ITransportStream caller, ITransportStream agent, MemoryBudget budget, Func<bool> isStopping)
     {
         using var memory = new MemoryAccount(budget);
-        var copying = Task.WhenAll(CopyAsync(caller, agent, memory), CopyAsync(agent, caller, memory));
+        var copying = Task.WhenAll(CopyAsync(caller, agent, memory, isStopping), CopyAsync(agent, caller, memory, isStopping));
         await caller.WritesClosed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         await agent.DisposeAsync().ConfigureAwait(false);
         await caller.DisposeAsync().ConfigureAwait(false);
         await copying.ConfigureAwait(false);
     }
 
-    private static async Task CopyAsync(ITransportStream source, ITransportStream target, MemoryAccount memory)
+    private static async Task CopyAsync(ITransportStream source, ITransportStream target, MemoryAccount memory, Func<bool> isStopping)
     {
         source.AllowInlineReads();
         target.AllowInlineWrites();
@@ -36,8 +38,9 @@ internal static class Relay
             }
             catch (Exception e) when (e is TransportException or OutOfMemoryException)
             {
-                source.AbortRead(0);
-                target.AbortWrite(0);
+                var code = isStopping() ? RpcErrorCode.Draining : RpcErrorCode.NoError;
+                source.AbortRead(code);
+                target.AbortWrite(code);
                 return;
             }
             finally

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RpcNet.Framing;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -64,8 +65,16 @@ internal sealed class Tunnel(ITransportStream stream, ITransportConnection conne
         }
 
         /// <summary>The hub's error codes must not pass for those of the other end, which say whether a call has run.</summary>
-        private static IOException Wrap(TransportException e) => new(e.Error == TransportError.StreamAborted
-            ? "the member that relays it has lost the other side, or is stopping"
-            : $"the way through a member has failed ({AgentProtocol.Describe(e)})");
+        private static IOException Wrap(TransportException e)
+        {
+            if (e.ApplicationErrorCode == RpcErrorCode.Draining)
+            {
+                return new IOException("the member that relays it is stopping", e);
+            }
+
+            return new IOException(e.Error == TransportError.StreamAborted
+                ? "the member that relays it has lost the other side, or is stopping"
+                : $"the way through a member has failed ({AgentProtocol.Describe(e)})");
+        }
     }
 }

@@ -13,6 +13,9 @@ internal static class Faults
     /// <summary>The reason of a GOAWAY whose server goes on running. Clients recognize it by this text.</summary>
     public const string MaxAge = "the connection has reached its maximum age";
 
+    /// <summary>The reason of a GOAWAY whose server stops. Clients recognize it by this text.</summary>
+    public const string ShuttingDown = "the server is shutting down";
+
     /// <summary>Why a client retires a connection that has had no calls.</summary>
     public const string Idle = "the connection was idle";
 
@@ -139,7 +142,7 @@ internal static class Faults
 
     public static string Describe(TransportException e) => e.ApplicationErrorCode switch
     {
-        RpcErrorCode.Draining => "the server is shutting down",
+        RpcErrorCode.Draining => ShuttingDown,
         RpcErrorCode.Unauthorized => "the server didn't authorize this connection",
         RpcErrorCode.ApplicationProtocolNotServed => "the server doesn't support this protocol",
         RpcErrorCode.LimitExceeded => "the server reported that a limit was exceeded",

@@ -26,7 +26,8 @@ internal readonly record struct PeerSettings(
     bool IsUnhealthy = false,
     ushort? OwnAddress = null,
     TimeSpan? PauseTimeout = null,
-    int? SpareCalls = null)
+    int? SpareCalls = null,
+    long Process = 0)
 {
     public const int MaxBytes = 4096;
 
@@ -67,6 +68,7 @@ internal readonly record struct PeerSettings(
             (SettingKey.OwnAddress, OwnAddress ?? 0, OwnAddress is not null),
             (SettingKey.PauseTimeout, int.CreateSaturating(PauseTimeout?.TotalMilliseconds ?? 0), PauseTimeout is not null),
             (SettingKey.SpareCalls, SpareCalls ?? 0, SpareCalls is not null),
+            (SettingKey.Process, Process, Process != 0),
             .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
             (SettingKey.SlotServer, Slots?.ServerId ?? 0, Slots is not null),
             .. (Slots?.Methods ?? []).Select(static (hash, i) => (SettingKey.LimitedMethod + i, (long)hash, true)),
@@ -127,6 +129,7 @@ internal readonly record struct PeerSettings(
         SettingKey.OwnAddress => this with { OwnAddress = reader.ReadUInt16() },
         SettingKey.PauseTimeout => this with { PauseTimeout = TimeSpan.FromMilliseconds(ReadLimit(ref reader, Timeout.Infinite)) },
         SettingKey.SpareCalls => this with { SpareCalls = ReadLimit(ref reader, 0) },
+        SettingKey.Process => this with { Process = reader.ReadInt64() },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
         >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>

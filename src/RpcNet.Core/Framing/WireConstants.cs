@@ -44,6 +44,8 @@ internal static class ExtensionKey
     public const int User = 16;
     public const int Slot = 17;
     public const int HeldLimits = 18;
+    public const int Stream = 19;
+    public const int Range = 20;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>
@@ -78,6 +80,7 @@ internal static class SettingKey
     public const int OwnAddress = 20;
     public const int PauseTimeout = 21;
     public const int SpareCalls = 22;
+    public const int Process = 23;
     public const int MemberId = 32;
     public const int LastOfMemberId = 39;
     public const int LimitedMethod = 1024;

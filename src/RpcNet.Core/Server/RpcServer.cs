@@ -130,6 +130,9 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     internal RpcServerOptions Options { get; }
 
+    /// <summary>Lets a client tell a broken connection from a restart.</summary>
+    internal long Id { get; } = IssuedTicket.CreateId();
+
     /// <summary>The host that the server belongs to; null for a server that takes everyone's calls at once.</summary>
     internal LocalHost? Host { get; init; }
 

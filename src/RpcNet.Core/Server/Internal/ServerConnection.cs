@@ -167,6 +167,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         OwnAddress = TcpRoute.HashOf(_transport.LocalEndPoint.Address),
         PauseTimeout = _server.Options.PauseTimeout,
         SpareCalls = _limits.CallsPerConnection,
+        Process = _server.Id,
     };
 
     private ConnectionParts Negotiate(PeerSettings client)

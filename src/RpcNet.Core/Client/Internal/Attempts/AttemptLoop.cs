@@ -25,13 +25,20 @@ internal sealed class AttemptLoop(ClientCall call)
     /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
     private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
     private Failover? _failover;
+    private LostServers? _losses;
     private bool _hasItems;
+
+    /// <summary>When the latest attempt of a response stream was sent, and whether it has had an item.</summary>
+    private (TimeSpan SentAt, bool HasItems)? _stream;
 
     /// <summary>Null while the call has nothing to decide. Any thread may ask.</summary>
     public bool? HasAttemptsLeft => _failover?.HasAttemptsLeft;
 
-    private Failover Failover =>
-        _failover ??= new Failover(call.Traits, _channel.Picker, Pool.Random) { MayHaveExecuted = _hasItems };
+    private Failover Failover => _failover ??= new Failover(call.Traits, _channel.Picker, Pool.Random)
+    {
+        MayHaveExecuted = _hasItems,
+        Losses = _losses ??= new LostServers(),
+    };
 
     private EndpointPool Pool => _channel.Selector.Pool;
 
@@ -102,6 +109,11 @@ internal sealed class AttemptLoop(ClientCall call)
                     call.Tracker.OnSending(step.Slot);
                     onSending?.Invoke(attempt.Endpoint);
                     attempt = call.Begin(attempt with { Slot = step.Slot });
+                    if (call.HasResponseStream)
+                    {
+                        _stream = (Now.Time, HasItems: false);
+                    }
+
                     var result = await AttemptCredentials.SendAsync(call, attempt, send).ConfigureAwait(false);
                     if (result.Ticket is null)
                     {
@@ -142,6 +154,7 @@ internal sealed class AttemptLoop(ClientCall call)
     public void OnItems()
     {
         _hasItems = true;
+        _stream = (_stream!.Value.SentAt, HasItems: true);
         _failover = call.Advisor is null ? null : _failover;
         _failover?.MayHaveExecuted = true;
     }
@@ -257,8 +270,7 @@ internal sealed class AttemptLoop(ClientCall call)
         bool hasOtherServer;
         lock (_gate)
         {
-            var hasProgressed = call.Advisor?.TakeProgress() ?? false;
-            _failover = hasProgressed ? null : _failover;
+            ForgetEarlierAttempts(fault);
             ReportConnections();
             if (slots.ReturnToLine(Failover, server, fault) is { } back)
             {
@@ -273,6 +285,23 @@ internal sealed class AttemptLoop(ClientCall call)
 
         _channel.Recorder.OnDecided(call, failed, decision.Cost, step, hasOtherServer);
         return step;
+    }
+
+    /// <summary>A stream may live for weeks. What it has learned about its servers must not add up over that time.</summary>
+    private void ForgetEarlierAttempts(RpcFaultException fault)
+    {
+        var hasProgressed = call.Advisor?.TakeProgress() ?? false;
+        var hasRun = _stream is not null && fault.MayHaveExecuted;
+        var wasSteady = hasRun && LostServers.IsSteady(Now.Time - _stream!.Value.SentAt, _stream.Value.HasItems);
+        if (wasSteady)
+        {
+            _losses?.Clear();
+        }
+
+        if (hasProgressed || wasSteady || (hasRun && fault.IsServerStopping))
+        {
+            _failover = null;
+        }
     }
 
     private Step OnTurn(LineTurn? turn, bool hasAttempt)

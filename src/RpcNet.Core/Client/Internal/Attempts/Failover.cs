@@ -71,6 +71,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>Whether a handler may have run for any attempt so far.</summary>
     public bool MayHaveExecuted { get => _faults.MayHaveExecuted; set => _faults.MayHaveExecuted = value; }
 
+    /// <summary>The count of the whole call. A stream gets a new <see cref="Failover"/> whenever it has made progress.</summary>
+    public LostServers Losses { get; init; } = new();
+
     /// <summary>Any thread may ask.</summary>
     public bool HasAttemptsLeft => _attempts + 1 < call.MaxAttempts;
 
@@ -158,7 +161,14 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // A server that can never take the call must not end its wait for others.
         var isPassedBy = attempt.Fault is { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.ResourceExhausted };
         var hasOtherServer = ExpectsOtherServer(now) || (isPassedBy && With(Standing.Lost, Standing.Busy, Standing.Connecting).Count > 0);
-        var state = new RetryState(call.Method.Idempotent, isCommitted, HasAttemptsLeft, hasOtherServer);
+        if (LostServers.IsLoss(attempt.Fault))
+        {
+            Losses.Add(attempt.Fault);
+        }
+
+        var isFree = attempt.Fault.IsServerStopping && call.MaxAttempts > 1;
+        var hasAttemptsLeft = (HasAttemptsLeft || isFree) && Losses.Count < call.MaxAttempts;
+        var state = new RetryState(call.Method.Idempotent, isCommitted, hasAttemptsLeft, hasOtherServer);
         return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
     }
 
@@ -189,7 +199,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             _lostAt = now.Time;
         }
 
-        _attempts += decision.Cost == RetryCost.None ? 0 : 1;
+        if (decision.Cost != RetryCost.None && !fault.IsServerStopping)
+        {
+            _attempts++;
+        }
+
         _visits[attempt.Server] = decision.Action switch
         {
             RetryAction.Reconnect => new Visit(Standing.Lost) { ReconnectUntil = now.Time + patience },
@@ -452,8 +466,16 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         return TimeSpan.FromTicks(Math.Clamp(interval.Ticks, ShortestPause.Ticks, LongestPause.Ticks));
     }
 
-    private Step Fail(string reason, FailedAttempt attempt) =>
-        new(StepKind.Fail, reason) { Fault = _faults.Conclude(attempt.Fault, attempt.Server), Received = attempt.Received };
+    private Step Fail(string reason, FailedAttempt attempt)
+    {
+        var fault = _faults.Conclude(attempt.Fault, attempt.Server);
+        if (Losses.Count >= call.MaxAttempts && call.MaxAttempts > 1)
+        {
+            fault = FaultSummary.BlameCall(fault, Losses.Count);
+        }
+
+        return new Step(StepKind.Fail, reason) { Fault = fault, Received = attempt.Received };
+    }
 
     private Step Expire(CallTime now) => new(StepKind.Fail, "its deadline has passed")
     {

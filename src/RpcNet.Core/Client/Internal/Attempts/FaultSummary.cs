@@ -43,6 +43,20 @@ internal sealed class FaultSummary(RpcMethod method)
         return isUnchanged ? fault : fault.Restate(message, MayHaveExecuted);
     }
 
+    /// <summary>Restates the fault of a call that has lost a server in each of its attempts.</summary>
+    public static RpcFaultException BlameCall(RpcFaultException fault, int servers)
+    {
+        var blame = $"The call lost {servers} servers in a row, and may be what crashes them. It has reached MaxAttempts.";
+        return new RpcFaultException(fault.Status, $"{fault.Message} {blame}", innerException: fault.InnerException ?? fault)
+        {
+            Origin = fault.Origin,
+            PublicMessage = blame,
+
+            // If a handler has made the call, its own caller would otherwise start it again.
+            Trailers = new RpcMetadata { { Faults.RetryPushback, "-1" } },
+        };
+    }
+
     /// <summary>Creates the fault of a call whose deadline has passed between attempts. It says why the call waited.</summary>
     public RpcFaultException CreateDeadlineFault(List<RpcEndpoint> connecting, RpcFaultException? shortage)
     {

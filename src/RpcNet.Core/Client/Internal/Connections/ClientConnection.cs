@@ -288,6 +288,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         var peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         await Pauses.AttachAsync(peer.Pauses, cancellationToken).ConfigureAwait(false);
         Pauses.WatchSleep(peer.PauseTimeout);
+        _status.ServerProcess = peer.Process;
         _settings = new NegotiatedSettings(_options.Limits, _options.Compression, peer, peerIsServer: true, _logger);
         _table.Open(_settings.CallCapacity);
         await _lanes.OpenAsync(_settings.Lanes, _options.Limits.LaneQueueBytes, _memory, FailTransport, cancellationToken)

@@ -34,6 +34,9 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
     public bool HasCrashed =>
         _goAway is null && !_hasTimedOut && _failure?.InnerException is not TransportException { Error: TransportError.ConnectionIdle };
 
+    /// <summary>The number that the server's SETTINGS have for its process; 0 for none.</summary>
+    public long ServerProcess { get; set; }
+
     public void GoAway(string reason) => _goAway = reason;
 
     /// <summary>Records the end of the connection. Returns false if it has already ended.</summary>
@@ -61,8 +64,18 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
             return Faults.Unavailable($"The server at {server} isn't accepting calls: {reason}", mayHaveExecuted);
         }
 
-        return Faults.Unavailable(Failure?.Message ?? DescribeLoss(error), mayHaveExecuted, error);
+        return CreateFault(Failure?.Message ?? DescribeLoss(error), mayHaveExecuted, error);
     }
+
+    /// <summary>Creates the fault of a call that has lost this connection's server, or that leaves it.</summary>
+    public RpcFaultException CreateFault(string message, bool mayHaveExecuted, Exception? error = null) =>
+        new(RpcStatusCode.Unavailable, message, innerException: error)
+        {
+            MayHaveExecuted = mayHaveExecuted,
+            Origin = FaultOrigin.Connection,
+            IsServerStopping = _goAway == Faults.ShuttingDown || IsEndOfDrain(error) || IsEndOfDrain(Failure?.InnerException),
+            ServerProcess = ServerProcess,
+        };
 
     public string DescribeLoss(Exception? error) => error switch
     {
@@ -71,4 +84,9 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
         null => $"The connection to {server} was lost.",
         _ => $"The connection to {server} failed: {error.Message}",
     };
+
+    /// <summary>The stop of a member that relays the connection is an inner exception.</summary>
+    private static bool IsEndOfDrain(Exception? error) =>
+        error is TransportException { ApplicationErrorCode: RpcErrorCode.Draining }
+        || (error is not null && IsEndOfDrain(error.InnerException));
 }

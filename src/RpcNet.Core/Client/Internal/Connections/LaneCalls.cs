@@ -121,7 +121,7 @@ internal sealed class LaneCalls : IDisposable
         calls.AddRange(_large.Take(IsChosen));
         foreach (var call in calls)
         {
-            call.CompleteWith(Faults.Unavailable(message, mayHaveExecuted: !Withdraw(call, CancelReason.Cancelled)));
+            call.CompleteWith(_status.CreateFault(message, mayHaveExecuted: !Withdraw(call, CancelReason.Cancelled)));
         }
 
         bool IsChosen(LaneAttempt call) => call.Owner is { } owner && filter(owner);
@@ -136,8 +136,8 @@ internal sealed class LaneCalls : IDisposable
 
     public void Dispose() => _deadlines.Dispose();
 
-    private static void CompleteFailed(LaneAttempt call, RpcFaultException failure) =>
-        call.CompleteWith(Faults.Unavailable(failure.Message, mayHaveExecuted: !call.Lane.Writer.IsUnsent(call.Ticket), failure.InnerException));
+    private void CompleteFailed(LaneAttempt call, RpcFaultException failure) =>
+        call.CompleteWith(_status.CreateFault(failure.Message, !call.Lane.Writer.IsUnsent(call.Ticket), failure.InnerException));
 
     /// <summary>The connection failed while this call was starting. The party that takes the call completes it.</summary>
     private void FailStarted(LaneAttempt call)

@@ -150,7 +150,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>Ends the call with Unavailable. May be called from any thread.</summary>
     public void Recall(string message)
     {
-        _failure ??= Faults.Unavailable(message, mayHaveExecuted: true);
+        _failure ??= _status.CreateFault(message, mayHaveExecuted: true);
         _ = _lifetime.EndAsync();
     }
 
@@ -195,7 +195,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends the request and starts to send the input. An input can be read only once. So if the call could be sent again, the
+    /// Sends the request and starts to send the input. Most inputs can be read only once. So if the call could be sent again, the
     /// input waits until this server has accepted it.
     /// </summary>
     private async ValueTask SendAsync<TRequest, TInput, TOutput>(
