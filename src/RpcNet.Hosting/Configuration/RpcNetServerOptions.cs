@@ -84,12 +84,12 @@ public sealed class RpcNetServerOptions
     public bool EnableDetailedErrors { get; set; }
 
     /// <summary>
-    /// How long a stopping process waits for calls in flight before it cancels them. Raise it for long calls.
-    /// HostOptions.ShutdownTimeout, which limits the whole stop, grows with it unless the application sets it.
+    /// How long a stopping process waits for calls in flight before it cancels them. If it isn't set, that's
+    /// HostOptions.ShutdownTimeout less 5 s for the rest of the stop. If only this is set, ShutdownTimeout is at least 20 s longer.
     /// </summary>
-    /// <value>0 … 1 h; default 10 s.</value>
+    /// <value>0 … 1 h; default null: 25 s with the default ShutdownTimeout.</value>
     [AllowedRange("00:00:00", "01:00:00")]
-    public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan? DrainTimeout { get; set; }
 
     /// <summary>
     /// Whether other processes can call before the application's hosted services have started. Turn it on when the start itself depends on

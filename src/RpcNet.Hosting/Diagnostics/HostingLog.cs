@@ -24,7 +24,8 @@ internal static partial class HostingLog
     [LoggerMessage(2003, LogLevel.Information, "All calls in flight ended before the stop")]
     public static partial void Drained(ILogger logger);
 
-    [LoggerMessage(2004, LogLevel.Warning, "{Calls} calls were still running after {DrainTimeout} and were cancelled (RpcNet:Server:DrainTimeout)")]
+    [LoggerMessage(2004, LogLevel.Warning,
+        "{Calls} calls were still running after {DrainTimeout} and were cancelled. To wait longer, raise RpcNet:Server:DrainTimeout")]
     public static partial void DrainTimedOut(ILogger logger, int calls, TimeSpan drainTimeout);
 
     [LoggerMessage(2005, LogLevel.Debug, "RpcNet's listener on {EndPoint} is closed")]

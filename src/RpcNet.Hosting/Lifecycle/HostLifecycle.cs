@@ -150,7 +150,8 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         }
     }
 
-    private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
+    private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) =>
+        server.DrainTimeout < timeout ? server.DrainTimeout.Value : timeout;
 
     private async Task DrainAsync(CancellationToken cancellationToken)
     {

@@ -8,8 +8,15 @@ namespace RpcNet.Hosting.Lifecycle;
 internal sealed class ShutdownBudget : IConfigureOptions<HostOptions>, IPostConfigureOptions<HostOptions>
 {
     private static readonly TimeSpan DefaultShutdown = new HostOptions().ShutdownTimeout;
-    private static readonly TimeSpan DefaultDrain = new RpcNetServerOptions().DrainTimeout;
+
+    /// <summary>What the application's services get after a DrainTimeout, unless the application has set ShutdownTimeout.</summary>
+    private static readonly TimeSpan TimeForServices = TimeSpan.FromSeconds(20);
+
+    /// <summary>What a drain always leaves for the rest of the stop, or a fifth of a short ShutdownTimeout.</summary>
     private static readonly TimeSpan LongestReserve = TimeSpan.FromSeconds(5);
+
+    /// <summary>Stands for a ShutdownTimeout that is infinite, or too long for a timer.</summary>
+    private static readonly TimeSpan LongestDrain = TimeSpan.FromDays(1);
 
     /// <summary>Stands in for the default while the options are configured, since an application may choose the same value.</summary>
     private static readonly TimeSpan Unset = DefaultShutdown + TimeSpan.FromTicks(1);
@@ -26,26 +33,28 @@ internal sealed class ShutdownBudget : IConfigureOptions<HostOptions>, IPostConf
         }
     }
 
-    /// <summary>Returns how long the drain may take. Extends a ShutdownTimeout that the application hasn't set.</summary>
-    public TimeSpan Fit(TimeSpan drain, HostOptions options, ILogger logger)
+    /// <summary>Returns how long a drain may take at most. Extends a ShutdownTimeout that the application hasn't set.</summary>
+    /// <param name="stated">The longest DrainTimeout of the servers; null if none has one.</param>
+    public TimeSpan Fit(TimeSpan? stated, HostOptions options, ILogger logger)
     {
-        if (_isUnset && options.ShutdownTimeout == DefaultShutdown && drain > DefaultDrain)
+        var needed = stated.GetValueOrDefault() + TimeForServices;
+        if (_isUnset && options.ShutdownTimeout == DefaultShutdown && needed > DefaultShutdown)
         {
-            options.ShutdownTimeout += drain - DefaultDrain;
+            options.ShutdownTimeout = needed;
         }
 
         var shutdown = options.ShutdownTimeout;
+        if (shutdown == Timeout.InfiniteTimeSpan)
+        {
+            return LongestDrain;
+        }
+
         var available = shutdown - (shutdown / 5 < LongestReserve ? shutdown / 5 : LongestReserve);
-        if (shutdown == Timeout.InfiniteTimeSpan || drain <= available)
+        if (stated > available)
         {
-            return drain;
+            HostingLog.DrainShortened(logger, available, stated.Value, shutdown);
         }
 
-        if (drain != DefaultDrain)
-        {
-            HostingLog.DrainShortened(logger, available, drain, shutdown);
-        }
-
-        return available;
+        return available < LongestDrain ? available : LongestDrain;
     }
 }

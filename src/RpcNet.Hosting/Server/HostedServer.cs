@@ -21,7 +21,7 @@ internal sealed class HostedServer(
     IHostApplicationLifetime lifetime,
     ILoggerFactory loggers) : IAsyncDisposable
 {
-    private const string DrainReason = "the server is shutting down";
+    private const string DrainReason = Framing.Faults.ShuttingDown;
 
     private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
     private List<RpcListener> _listeners = [];
@@ -37,8 +37,8 @@ internal sealed class HostedServer(
     /// <summary>Null unless the server is an agent's.</summary>
     public Func<TlsIdentity?>? AgentIdentity { get; init; }
 
-    /// <summary>How long the settings let this server wait for its calls.</summary>
-    public TimeSpan DrainTimeout => parts.Settings.Options.Server.DrainTimeout;
+    /// <summary>How long the settings let this server wait for its calls; null if they leave that to the host.</summary>
+    public TimeSpan? DrainTimeout => parts.Settings.Options.Server.DrainTimeout;
 
     private string Address => parts.Address;
 

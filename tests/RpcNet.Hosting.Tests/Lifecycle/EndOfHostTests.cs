@@ -171,6 +171,38 @@ public sealed class EndOfHostTests
         Assert.NotEqual(finishes, app.Log.Has(2028));
     }
 
+    [Theory]
+    [InlineData(null, null, 25, true)]
+    [InlineData(null, null, 27, false)]
+    [InlineData(120, null, 114, true)]
+    [InlineData(10, null, 10, false)]
+    [InlineData(120, "10s", 12, false)]
+    public async Task Drain_WithoutATimeout_HasMostOfTheShutdownTimeout(int? shutdown, string? drain, int seconds, bool finishes)
+    {
+        await using var app = new Application(TargetKind.Address);
+        app.Add("caller", "worker");
+        app.Add(
+            "worker",
+            answer: async _ =>
+            {
+                await app.DelayAsync(seconds);
+                return "done";
+            },
+            configure: builder =>
+            {
+                builder.Configuration["RpcNet:Server:DrainTimeout"] = drain;
+                builder.Configuration["shutdownTimeoutSeconds"] = $"{shutdown}";
+            });
+        await app.StartAsync("worker", "caller");
+        var call = app.Cluster.RunAsync(() => app.ClientOf("caller").AskAsync());
+        await app.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+
+        await app.Cluster.StopAsync("worker");
+
+        Assert.Equal(finishes, await Record.ExceptionAsync(() => app.FinishAsync(call)) is null);
+        Assert.False(app.Log.Has(2028));
+    }
+
     [Fact]
     public async Task Handler_ThatWaitsForApplicationStopping_EndsInTheDrain()
     {
