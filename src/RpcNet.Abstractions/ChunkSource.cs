@@ -1,43 +1,132 @@
 namespace RpcNet;
 
-/// <summary>Reads a stream as chunks, as fast as they're requested. Null has no chunks. Doesn't dispose the stream.</summary>
-internal sealed class ChunkSource(Stream? stream) : IAsyncEnumerable<RpcStreamChunk>
+/// <summary>Reads a stream as chunks, as fast as they're requested. Doesn't dispose the stream.</summary>
+/// <remarks>If the stream can seek, each enumeration starts where the first one did, as soon as the one before it has ended.</remarks>
+internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChunk>, IStreamInput
 {
     public const int ChunkBytes = 64 * 1024;
 
-    private int _enumerations;
+    private Task? _lastEnumeration;
+    private bool _isMeasured;
+
+    /// <summary>Null unless the stream can seek.</summary>
+    private long? _start;
+    private long? _length;
+    private long _unsent = long.MaxValue;
+
+    public StreamInfo? Info
+    {
+        get
+        {
+            Measure();
+            var file = stream as RpcFile;
+            var info = new StreamInfo(_length, file?.Name, file?.ContentType);
+            return _length is not null || info.IsStated ? info : null;
+        }
+    }
+
+    public bool CanRepeat => _start is not null;
 
     public async IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        if (stream is null)
-        {
-            yield break;
-        }
-
-        if (Interlocked.Increment(ref _enumerations) > 1)
-        {
-            throw new InvalidOperationException("The Stream was already read, so the call can't be sent again. Rewind the stream and make a new call.");
-        }
-
-        // The receiver needn't wait for the first byte to learn that there is a stream.
-        yield return new RpcStreamChunk(default);
-        var buffer = BufferPool.Rent(ChunkBytes);
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         RpcStreamChunk? chunk = null;
         try
         {
-            while (await stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var length)
+            if (Interlocked.Exchange(ref _lastEnumeration, ended.Task) is { } earlier)
             {
+                await RewindAsync(earlier, cancellationToken).ConfigureAwait(false);
+            }
+
+            // The receiver needn't wait for the first byte to learn that there is a stream.
+            Measure();
+            yield return new RpcStreamChunk(default) { Source = this };
+            var buffer = BufferPool.Rent(ChunkBytes);
+            while (await ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var length)
+            {
+                _unsent -= length;
                 yield return chunk = new RpcStreamChunk(buffer.AsMemory(0, length));
                 chunk.Release();
                 cancellationToken.ThrowIfCancellationRequested();
             }
+
+            // After a failure the buffer isn't reused, because a cancelled read might still write to it.
+            BufferPool.Return(buffer);
         }
         finally
         {
             chunk?.Release();
+            ended.SetResult();
+        }
+    }
+
+    /// <summary>Limits the chunks after the first one to a range, if the stream can seek. Returns what the receiver must know.</summary>
+    public StreamInfo? Select(StreamRange range)
+    {
+        // The files of /proc have content, but say that their length is 0.
+        if (_start is not { } start || _length is not (> 0 and var length))
+        {
+            return Info;
         }
 
-        // After a failure the buffer isn't reused, because a cancelled read might still write to it.
-        BufferPool.Return(buffer);
+        var skip = Math.Min(range.Skip, length);
+        if (skip > 0)
+        {
+            stream.Position = start + skip;
+        }
+
+        _unsent = range.Count ?? long.MaxValue;
+        if (Unwrap(stream) is not FileStream file)
+        {
+            return Info! with { HasRange = true };
+        }
+
+        // A file may grow while it's sent. Any other stream that exceeds its length has stated a wrong one, and must not be cut.
+        _unsent = Math.Min(_unsent, length - skip);
+        return Info! with { HasRange = true, Version = File.GetLastWriteTimeUtc(file.SafeFileHandle).Ticks ^ (start + length) };
+    }
+
+    private static Stream Unwrap(Stream stream) => stream is RpcFile file ? Unwrap(file.Content) : stream;
+
+    private ValueTask<int> ReadAsync(byte[] buffer, CancellationToken cancellationToken) =>
+        _unsent == 0 ? new(0) : stream.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, _unsent)), cancellationToken);
+
+    private async Task RewindAsync(Task earlier, CancellationToken cancellationToken)
+    {
+        if (_start is not { } start)
+        {
+            throw new InvalidOperationException("The Stream was already read and can't seek, so the call can't be sent again.");
+        }
+
+        // A read that has ignored its cancellation would move the position again.
+        await earlier.ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        stream.Position = start;
+    }
+
+    private void Measure()
+    {
+        if (_isMeasured)
+        {
+            return;
+        }
+
+        _isMeasured = true;
+        if (!stream.CanSeek)
+        {
+            _length = (stream as RpcFile)?.Remaining;
+            return;
+        }
+
+        try
+        {
+            var start = stream.Position;
+            _length = Math.Max(0, stream.Length - start);
+            _start = start;
+        }
+        catch (Exception e) when (e is NotSupportedException or NotImplementedException)
+        {
+            // Wrappers often pass CanSeek on, and implement only reading.
+        }
     }
 }

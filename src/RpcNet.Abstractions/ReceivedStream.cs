@@ -1,6 +1,6 @@
 namespace RpcNet;
 
-/// <summary>The receiver's end of a <see cref="Stream"/> parameter or result.</summary>
+/// <summary>The content of the <see cref="RpcFile"/> that the receiver of a <see cref="Stream"/> gets.</summary>
 /// <remarks>
 /// The call's token and deadline also cover reading a result. A token that's passed to a read cancels only that read. If the caller's
 /// own stream throws, the caller gets that exception, and the handler's read throws <c>OperationCanceledException</c>.
@@ -27,12 +27,6 @@ internal sealed class ReceivedStream(ChunkReader reader) : Stream
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => reader.ReadAsync(buffer, cancellationToken);
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken)
-    {
-        ValidateBufferArguments(buffer, offset, count);
-        return reader.ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-    }
-
     public override int Read(byte[] buffer, int offset, int count)
     {
         ValidateBufferArguments(buffer, offset, count);
@@ -53,11 +47,6 @@ internal sealed class ReceivedStream(ChunkReader reader) : Stream
 
     // The base class rents an array of the span's size for each read.
     public override int Read(Span<byte> buffer) => base.Read(buffer[..Math.Min(buffer.Length, MaxSpanBytes)]);
-
-    public override IAsyncResult BeginRead(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
-        TaskToAsyncResult.Begin(ReadAsync(buffer, offset, count), callback, state);
-
-    public override int EndRead(IAsyncResult asyncResult) => TaskToAsyncResult.End<int>(asyncResult);
 
     public override void Flush()
     {
@@ -83,5 +72,5 @@ internal sealed class ReceivedStream(ChunkReader reader) : Stream
     }
 
     private static NotSupportedException CreateUnsupported() =>
-        new("The stream of a call can only be read, from its beginning to its end. To seek or to get its length, copy it to a file or a MemoryStream.");
+        new("The stream of a call can only be read, from its beginning to its end. To seek, copy it to a file or a MemoryStream.");
 }

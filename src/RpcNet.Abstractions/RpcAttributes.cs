@@ -46,6 +46,12 @@ public sealed class RpcMethodAttribute : Attribute
     /// </summary>
     public bool Idempotent { get; set; }
 
+    /// <summary>
+    /// Whether the method only reads, so that any link or page may call it. <c>MapRpcService</c> then also answers GET. Such a method is
+    /// idempotent, unless <see cref="Idempotent"/> says otherwise.
+    /// </summary>
+    public bool ReadOnly { get; set; }
+
     /// <summary>The default deadline of calls, in milliseconds. Callers can set another one. 0 means no deadline.</summary>
     public int TimeoutMilliseconds { get; set; }
 }
@@ -57,8 +63,8 @@ public sealed class RpcMethodAttribute : Attribute
 /// Marks the parameter that says where the stream begins: as an <see cref="int"/> or <see cref="long"/>, how many items the caller has; as the type of the
 /// items, the last one that it has, or null. The method must return a stream and take none, and it must be able to run twice.
 /// For a <see cref="Stream"/> result, it's a <see cref="long"/> that counts bytes. The client adds its count to the value
-/// that the caller passed. Resuming after a lost server doesn't use the retry budget. If servers keep failing before the next item
-/// arrives, <c>MaxAttempts</c> limits the attempts.
+/// that the caller passed. Resuming after a lost server doesn't use the retry budget. <c>MaxAttempts</c> limits the attempts
+/// without a new item, and the servers that may crash in a row.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class RpcResumeAttribute : Attribute;

@@ -12,9 +12,12 @@ public static class RpcByteStreams
 
     /// <summary>Returns the items of a caller's stream, which stays open.</summary>
     /// <exception cref="ArgumentException">The stream can't be read.</exception>
-    public static IAsyncEnumerable<RpcStreamChunk> SendArgument(Stream? stream, string parameter) => stream is { CanRead: false }
-        ? throw new ArgumentException("The stream is closed, or isn't open for reading.", parameter)
-        : new ChunkSource(stream);
+    public static IAsyncEnumerable<RpcStreamChunk> SendArgument(Stream? stream, string parameter) => stream switch
+    {
+        null => AsyncEnumerable.Empty<RpcStreamChunk>(),
+        { CanRead: false } => throw new ArgumentException("The stream is closed, or isn't open for reading.", parameter),
+        _ => new ChunkSource(stream),
+    };
 
     /// <summary>Runs a handler, returns the items of its stream, and disposes the stream.</summary>
     /// <exception cref="RpcSerializationException">The handler returned null, but the contract doesn't allow that.</exception>
@@ -65,8 +68,12 @@ public static class RpcByteStreams
         }
     }
 
-    private static ValueTask<Stream?> OpenArgumentAsync(IAsyncEnumerable<RpcStreamChunk> input, bool isNotNull) =>
-        isNotNull ? new(new ReceivedStream(new ChunkReader(input, CancellationToken.None))) : OpenAsync(input, CancellationToken.None);
+    private static ValueTask<Stream?> OpenArgumentAsync(IAsyncEnumerable<RpcStreamChunk> input, bool isNotNull) => isNotNull
+        ? new(CreateFile(new ChunkReader(input, CancellationToken.None), (input as IStreamInput)?.Info))
+        : OpenAsync(input, CancellationToken.None);
+
+    private static RpcFile CreateFile(ChunkReader reader, StreamInfo? info) =>
+        new(new ReceivedStream(reader), info?.Name, info?.ContentType, info?.Length);
 
     private static async ValueTask<Stream?> OpenAsync(IAsyncEnumerable<RpcStreamChunk> chunks, CancellationToken callToken)
     {
@@ -74,7 +81,12 @@ public static class RpcByteStreams
         Stream? stream = null;
         try
         {
-            return stream = await reader.PeekAsync(CancellationToken.None).ConfigureAwait(false) is null ? null : new ReceivedStream(reader);
+            if (await reader.PeekAsync(CancellationToken.None).ConfigureAwait(false) is { } first)
+            {
+                stream = CreateFile(reader, first.Info ?? (chunks as IStreamInput)?.Info);
+            }
+
+            return stream;
         }
         finally
         {

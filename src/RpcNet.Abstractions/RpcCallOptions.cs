@@ -50,6 +50,9 @@ public sealed record RpcCallOptions
     /// <summary>Called when a server sends its metadata ahead of the response, for any attempt and on any thread. It must not block or throw.</summary>
     internal Action<RpcMetadata>? OnEarlyMetadata { get; init; }
 
+    /// <summary>The part of a Stream result that an HTTP caller wants; null for other callers.</summary>
+    internal StreamRange? Range { get; init; }
+
     /// <summary>Returns the sum of a client's options and further ones. Adding the same options twice changes nothing.</summary>
     internal static RpcCallOptions? Add(RpcCallOptions? current, RpcCallOptions? added)
     {

@@ -18,6 +18,12 @@ public sealed class RpcStreamChunk
         ? throw new InvalidOperationException("A chunk of a Stream is valid only until the next one is requested. Copy its bytes to keep them.")
         : _bytes;
 
+    /// <summary>Null except in the first chunk that is read from a stream.</summary>
+    internal ChunkSource? Source { get; init; }
+
+    /// <summary>Null except in the first chunk of a result.</summary>
+    internal StreamInfo? Info { get; set; }
+
     internal void Release()
     {
         _isReleased = true;

@@ -7,6 +7,8 @@ namespace RpcNet.ArgumentValidation;
 /// <param name="items">The rules of each item of the client's stream; null without any.</param>
 internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] arguments, ValueRules? items)
 {
+    public bool ChecksArguments { get; } = Array.Exists(arguments, static rules => rules is not null);
+
     /// <summary>Returns a delegate that runs the handler only with valid arguments.</summary>
     public RpcFilterDelegate Guard(RpcFilterDelegate handler) => async context =>
     {
@@ -18,6 +20,21 @@ internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] argumen
 
         await handler(context).ConfigureAwait(false);
     };
+
+    /// <summary>Whether the arguments are invalid as they have arrived. A filter may still change them.</summary>
+    public async ValueTask<bool> WouldRefuseAsync(RpcCallContext context, IServiceProvider? services)
+    {
+        try
+        {
+            var run = new ValidationRun(catalog, services, context.CancellationToken);
+            return await ValidateAsync(run, context.Request).ConfigureAwait(false) is not null;
+        }
+        catch (Exception e) when (!e.IsOutOfMemory())
+        {
+            // The rule may need what a filter provides. If it fails again after the filters, the call reports that.
+            return await ValidateAsync(CreatePartialRun(), context.Request).ConfigureAwait(false) is not null;
+        }
+    }
 
     /// <summary>Returns a marshaller that names the invalid members of a request that it can't read.</summary>
     public RpcMarshaller<T> ForRequest<T>(RpcMarshaller<T> marshaller) =>

@@ -24,6 +24,8 @@ internal struct FrameExtension
     public long[]? Slot;
     public long[]? HeldLimits;
     public uint? Sent;
+    public StreamInfo? Stream;
+    public StreamRange? Range;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
     public const int BaggageOverhead = 4;
@@ -54,6 +56,8 @@ internal struct FrameExtension
         + (Ticket == 0 ? 0 : 1)
         + (Slot is null ? 0 : 1)
         + (HeldLimits is null ? 0 : 1)
+        + (Stream is null ? 0 : 1)
+        + (Range is null ? 0 : 1)
         + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
@@ -148,6 +152,18 @@ internal struct FrameExtension
 
         WriteNumbers(ref writer, ExtensionKey.Slot, Slot);
         WriteNumbers(ref writer, ExtensionKey.HeldLimits, HeldLimits);
+        if (Stream is not null)
+        {
+            writer.Write(ExtensionKey.Stream);
+            StreamFields.Write(ref writer, Stream);
+        }
+
+        if (Range is not null)
+        {
+            writer.Write(ExtensionKey.Range);
+            StreamFields.Write(ref writer, Range);
+        }
+
         writer.Flush();
     }
 
@@ -222,6 +238,12 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.HeldLimits:
                 result.HeldLimits = NumberList.Read(ref reader);
+                break;
+            case ExtensionKey.Stream:
+                result.Stream = StreamFields.ReadInfo(ref reader);
+                break;
+            case ExtensionKey.Range:
+                result.Range = StreamFields.ReadRange(ref reader);
                 break;
             default:
                 reader.Skip(new SerializationContext());

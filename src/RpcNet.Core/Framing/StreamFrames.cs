@@ -150,6 +150,7 @@ internal sealed class StreamFrameWriter(
     /// <param name="abandonSource">
     /// Whether to return immediately after cancellation, even if the source ignores it. Then its enumerator is disposed later.
     /// </param>
+    /// <param name="beforeFirstItem">Can append other frames, and returns the item's extension.</param>
     public async Task WriteItemsAsync<T>(
         IAsyncEnumerable<T> items,
         RpcMarshaller<T> marshaller,
@@ -157,7 +158,7 @@ internal sealed class StreamFrameWriter(
         MessageLimit limit,
         bool abandonSource,
         CancellationToken cancellationToken,
-        Action? beforeFirstItem = null)
+        Func<T, byte[]>? beforeFirstItem = null)
     {
         var enumerator = items.GetAsyncEnumerator(cancellationToken);
         Task<bool>? moving = null;
@@ -194,15 +195,17 @@ internal sealed class StreamFrameWriter(
                     return;
                 }
 
+                var item = enumerator.Current;
+                byte[]? extension = null;
                 if (!_hasItems)
                 {
                     _hasItems = true;
-                    beforeFirstItem?.Invoke();
+                    extension = beforeFirstItem?.Invoke(item);
                 }
 
                 var before = _buffer.Count;
                 var isStream = typeof(T) == typeof(RpcStreamChunk);
-                AppendItem(marshaller, serializer, enumerator.Current, limit);
+                AppendItem(marshaller, serializer, item, extension, limit);
                 if (isStream)
                 {
                     memory?.Set(ref _sourceBytes, ChunkSource.ChunkBytes);
@@ -245,12 +248,12 @@ internal sealed class StreamFrameWriter(
     }
 
     /// <summary>A chunk of a Stream becomes as many items as the peer's limit requires.</summary>
-    private void AppendItem<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T item, MessageLimit limit)
+    private void AppendItem<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T item, byte[]? extension, MessageLimit limit)
     {
         var room = limit.Bytes - ChunkMarshaller.MaxHeaderBytes;
         if (typeof(T).IsValueType || item is not RpcStreamChunk { Bytes: var bytes } || bytes.Length <= room || room <= 0)
         {
-            AppendMessage(FrameType.Item, FrameFlags.None, [], marshaller, serializer, item, limit);
+            AppendMessage(FrameType.Item, FrameFlags.None, extension, marshaller, serializer, item, limit);
             return;
         }
 

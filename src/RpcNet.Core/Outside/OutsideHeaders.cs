@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Collections.Frozen;
 using System.Net;
+using System.Text;
 
 namespace RpcNet;
 
@@ -55,8 +56,13 @@ internal static class OutsideHeaders
 
     public static bool IsKey(string? name) => name is { Length: > 0 } && !name.AsSpan().ContainsAnyExcept(KeyCharacters);
 
-    /// <summary>HTTP allows only printable ASCII, so any other text is percent-encoded.</summary>
-    public static string ToHeaderValue(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Uri.EscapeDataString(text) : text;
+    /// <summary>HTTP allows only printable ASCII. In any other text, the other characters and "%" are percent-encoded.</summary>
+    /// <remarks>Separators stay as they are, so a header such as Location keeps its structure.</remarks>
+    public static string ToHeaderValue(string text) =>
+        text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? string.Concat(text.EnumerateRunes().Select(Escape)) : text;
+
+    private static string Escape(Rune character) =>
+        character.Value is >= ' ' and <= '~' and not '%' ? character.ToString() : Uri.EscapeDataString(character.ToString());
 
     private static void Add(RpcMetadata metadata, string name, string value)
     {

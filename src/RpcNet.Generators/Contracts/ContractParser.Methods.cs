@@ -96,7 +96,8 @@ internal sealed partial class ContractParser
         }
 
         // A stream that can continue elsewhere can begin elsewhere too.
-        var idempotent = Named(refinement, "Idempotent") as bool? ?? parameters.Any(static p => p is { Resume: not ResumeKind.None });
+        var canResume = parameters.Any(static p => p is { Resume: not ResumeKind.None });
+        var idempotent = Named(refinement, "Idempotent") as bool? ?? (canResume || Named(refinement, "ReadOnly") is true);
 
         if (returns is null || parameters.Contains(null))
         {

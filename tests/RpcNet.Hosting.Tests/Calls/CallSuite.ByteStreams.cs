@@ -34,6 +34,8 @@ public abstract partial class CallSuite
         var split = blobs.SplitAsync(joined!, token);
         Assert.Equal([1, 2, 3], await split.ToListAsync(token));
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await split.ToListAsync(token));
+        split = blobs.SplitAsync(new MemoryStream([1, 2, 3]) { Position = 1 }, token);
+        Assert.Equal([2, 3, 2, 3], await split.Concat(split).ToListAsync(token));
         await NothingInFlightAsync();
     }
 
@@ -163,6 +165,50 @@ public abstract partial class CallSuite
         Assert.Equal((7, false), (result.ReadByte(), used!.IsDisposed));
         await pipe.Writer.CompleteAsync();
         Assert.Equal((-1, true), (result.ReadByte(), used.IsDisposed));
+    }
+
+    [Fact(Timeout = Limit)]
+    [Turn(112)]
+    public async Task ByteStream_InBothDirections_HasWhatItsSourceKnows()
+    {
+        var token = TestContext.Current.CancellationToken;
+        var blobs = await StartBlobsAsync();
+        (Func<Stream> Open, string Expected)[] cases =
+        [
+            (static () => new MemoryStream(new byte[10]) { Position = 3 }, "7||"),
+            (static () => new MemoryStream(), "0||"),
+            (static () => Unseekable(), "||"),
+            (static () => new RpcFile(new MemoryStream(new byte[10]), "Müller \"1\".pdf", "a/b"), "10|Müller \"1\".pdf|a/b"),
+            (static () => new RpcFile(Unseekable(), contentType: "a/b", length: 5), "5||a/b"),
+        ];
+        foreach (var (open, expected) in cases)
+        {
+            Blobs.Get = _ => open();
+            await using var result = await blobs.GetAsync(token);
+            Assert.Equal(expected, Describe(result));
+
+            string? argument = null;
+            Blobs.Put = content => Task.FromResult(argument = Describe(content));
+            await blobs.PutAsync(open(), token);
+            Assert.Equal(expected, argument);
+
+            await using var echo = await blobs.EchoAsync(open(), token);
+            Assert.Equal(expected, Describe(echo!));
+            await echo!.CopyToAsync(Stream.Null, token);
+            Assert.Equal(((RpcFile)echo).HasLength ? echo.Length : 5, echo.Position);
+        }
+
+        Blobs.Get = static _ => new RpcFile(Stream.Null, new string('a', 10_000));
+        Assert.Equal(RpcStatusCode.ResourceExhausted, (await FaultAsync(() => blobs.GetAsync(token))).Status);
+
+        static Stream Unseekable() =>
+            System.IO.Pipelines.PipeReader.Create(new System.Buffers.ReadOnlySequence<byte>(new byte[5])).AsStream();
+
+        static string Describe(Stream stream)
+        {
+            var file = Assert.IsType<RpcFile>(stream);
+            return $"{(file.HasLength ? file.Length : null)}|{file.Name}|{file.ContentType}";
+        }
     }
 
     private async Task<IBlobs> StartBlobsAsync(RpcServerOptions? options = null)

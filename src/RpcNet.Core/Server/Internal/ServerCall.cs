@@ -92,6 +92,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         _isForwarded = extension.IsForwarded;
         ForwardedUser = extension.User;
         SlotTerms = SlotTerms.Read(extension, frame.Header.Flags);
+        InputInfo = extension.Stream;
+        Range = extension.Range;
         Admission.HeldLimits = extension.HeldLimits;
         _requestFlags = frame.Header.Flags;
         NoteArrival(Parts.Dispatcher.Time);

@@ -155,7 +155,7 @@ internal sealed class ServerStreamCall : ServerCall
         {
             await _writer.WriteItemsAsync(
                 UntilExpired(items), marshaller, Serializer, Parts.Settings.MessageLimit, abandonSource: false, CancellationToken,
-                beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
+                beforeFirstItem: first => BeginItems(context, first as RpcStreamChunk)).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TransportException { Error: not TransportError.Internal } || e.IsOutOfMemory())
         {
@@ -301,8 +301,8 @@ internal sealed class ServerStreamCall : ServerCall
     private static RpcFaultException ToInputFault(RpcProtocolException e) =>
         new(e.ErrorCode == RpcErrorCode.LimitExceeded ? RpcStatusCode.ResourceExhausted : RpcStatusCode.InvalidArgument, e.Message);
 
-    /// <summary>Sends the response metadata ahead of the first message.</summary>
-    private void BeginItems(ServerCallContext context)
+    /// <summary>Sends the response metadata ahead of the first message, and returns that message's extension.</summary>
+    private byte[] BeginItems(ServerCallContext context, RpcStreamChunk? first)
     {
         Progress = CallProgress.Working;
         HasSentItem = true;
@@ -311,6 +311,23 @@ internal sealed class ServerStreamCall : ServerCall
             WriteHeaders();
             context.ResponseMetadata = new RpcMetadata();
         }
+
+        return first?.Info is { } info ? Describe(info) : [];
+    }
+
+    /// <summary>A mere length never fails a call whose client takes hardly any metadata.</summary>
+    private byte[] Describe(StreamInfo info)
+    {
+        using var buffer = new PooledBufferWriter();
+        var extension = new FrameExtension { Stream = info };
+        extension.Write(buffer);
+        if (buffer.Count > Parts.Settings.MaxMetadataBytes && info is { IsStated: false, HasRange: false })
+        {
+            return [];
+        }
+
+        Parts.Settings.CheckMetadata(extension, buffer.Count);
+        return buffer.WrittenSpan.ToArray();
     }
 
     private long GetAbortCode() =>

@@ -7,6 +7,8 @@ internal sealed class ScriptedStream(long length, Func<CancellationToken, Task>?
 
     public long Taken => Interlocked.Read(ref _taken);
 
+    public override bool CanSeek => false;
+
     public static ScriptedStream Stalling(long length) => new(length, static token => Task.Delay(Timeout.Infinite, token));
 
     public override async ValueTask<int> ReadAsync(Memory<byte> destination, CancellationToken cancellationToken = default)

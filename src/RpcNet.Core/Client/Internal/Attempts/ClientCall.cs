@@ -17,6 +17,7 @@ internal class ClientCall : ICallOwner
     private bool _onlyAsks;
     private bool _hasDeliveredMetadata;
     private volatile bool _hasBegunStream;
+    private volatile bool _hasReadInput;
 
     /// <summary>Null while the object is pooled, when the members of <see cref="ICallOwner"/> may still be called.</summary>
     private ChannelInvoker? _invoker;
@@ -31,6 +32,9 @@ internal class ClientCall : ICallOwner
 
     /// <inheritdoc cref="CallSetup.Arguments"/>
     public MessageSnapshot? Arguments { get; set; }
+
+    /// <summary>Null unless the call's input may be a Stream.</summary>
+    public IStreamInput? Input { get; init; }
 
     /// <summary>Whether there can never be another server for this call.</summary>
     public bool HasOneServer { get; private set; }
@@ -92,7 +96,7 @@ internal class ClientCall : ICallOwner
     public bool IsCommitted => IsBound || _invoker?.OnlyServer is not null;
 
     /// <summary>Whether the call can't even be sent to the same server again.</summary>
-    public bool IsBound => (Advisor?.IsCommitted ?? _hasBegunStream) || IsOrphaned;
+    public bool IsBound => (Advisor?.IsCommitted ?? (_hasBegunStream || HasUsedUpInput)) || IsOrphaned;
 
     public ConnectionWait ConnectionWait =>
         HasOneServer && WaitsForReady ? ConnectionWait.UntilReady
@@ -105,6 +109,8 @@ internal class ClientCall : ICallOwner
 
     /// <summary>Whether filters or a token may have taken time before the first attempt.</summary>
     protected bool MayHaveWaited => _start is not { Listener: null, Token: null };
+
+    private bool HasUsedUpInput => _hasReadInput && Input is not { CanRepeat: true };
 
     private bool WaitsForReady => Options is { WaitForReady: true };
 
@@ -170,6 +176,9 @@ internal class ClientCall : ICallOwner
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;
 
+    /// <summary>Ties the call to its current attempt, unless its input can be read again.</summary>
+    public void OnReadingInput() => _hasReadInput = true;
+
     public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded, CallRoute? route = null) => _invoker!.OnlyServer is { } only
         ? Channel.Picker.Pick(Method, only)
         : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
@@ -196,6 +205,8 @@ internal class ClientCall : ICallOwner
         Slot = attempt.Slot,
         Caller = attempt.Caller,
         WaitsAnywhere = WaitsAnywhere,
+        Stream = Input?.Info,
+        Range = Options?.Range,
     };
 
     /// <summary>Makes all attempts of the call.</summary>

@@ -30,7 +30,9 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
 
     private long Ticket => _isAdmitted ? SlotTickets.Admitted : SlotTickets.None;
 
-    private SlotRequest Ask => new(_needsArguments ? SlotMode.AskWithArguments : SlotMode.Ask, Ticket);
+    /// <summary>The first question has the arguments, unless they're large, so that an invalid call doesn't wait.</summary>
+    private SlotRequest Ask =>
+        new(_needsArguments || !_isAdmitted ? SlotMode.AskWithArguments : SlotMode.Ask, Ticket) { IsInvited = _needsArguments };
 
     /// <summary>Among waiting calls, a call only asks. It then can't overtake them, or be lost with the server.</summary>
     public SlotRequest CreateRequest(RpcEndpoint server)
@@ -44,14 +46,14 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     {
         if (ticket.Id == SlotTickets.AskFirst)
         {
-            return Send(Ask, "its request is large");
+            return Send(_needsArguments ? Ask : new SlotRequest(SlotMode.Ask, Ticket), "its request is large");
         }
 
         if (ticket.Id == SlotTickets.NeedsArguments)
         {
-            _needsArguments = true;
             if (sent!.Mode == SlotMode.Ask && _hasWaited)
             {
+                _needsArguments = true;
                 return Send(Ask, "the server needs its arguments");
             }
 

@@ -5,8 +5,8 @@ using RpcNet.Diagnostics;
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// A call with streams. It can be sent again until its input is read or its first item arrives, and later if its
-/// method says how to resume.
+/// A call with streams. It can be sent again until its first item arrives, or until it reads an input that can't be
+/// read twice. After that, it continues only if its method says how to resume.
 /// </summary>
 internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     ChannelInvoker invoker,
@@ -42,7 +42,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     private async ValueTask<TOutput> SendAsync(ClientSpan? span)
     {
         ArgumentNullException.ThrowIfNull(input);
-        var call = new ClientCall { Span = span };
+        var call = new ClientCall { Span = span, Input = input as IStreamInput };
         Start(call, callToken);
         var items = new CommittingInput(input, call);
         call.Tracker.Begin(call.Channel.Telemetry.FindOpenCalls(method));
@@ -66,7 +66,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             ? CancellationTokenSource.CreateLinkedTokenSource(callToken, enumerationToken)
             : null;
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
-        var call = new ClientCall { Span = span, HasResponseStream = true };
+        var call = new ClientCall { Span = span, Input = input as IStreamInput, HasResponseStream = true };
         var arguments = Start(call, token);
         var items = input is null ? null : new CommittingInput(input, call);
         ResumePoint<TRequest, TInput, TOutput>? point = null;
@@ -125,7 +125,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     {
         public IAsyncEnumerator<TInput> GetAsyncEnumerator(CancellationToken cancellationToken = default)
         {
-            call.Commit();
+            call.OnReadingInput();
             return source.GetAsyncEnumerator(cancellationToken);
         }
     }

@@ -28,6 +28,12 @@ internal readonly record struct CallSetup(ICallOwner Owner, CallDeadline Deadlin
     /// <summary>Null for an attempt that says nothing about its caller's earlier attempts.</summary>
     public CallerTerms? Caller { get; init; }
 
+    /// <summary>What is known of a Stream argument.</summary>
+    public StreamInfo? Stream { get; init; }
+
+    /// <inheritdoc cref="RpcCallOptions.Range"/>
+    public StreamRange? Range { get; init; }
+
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)

@@ -46,6 +46,8 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
             Ticket = setup.Slot?.Ticket ?? SlotTickets.None,
             Slot = isLimited ? caller.Write(setup.Slot?.Mode ?? SlotMode.Run, setup.Owner.Age) : null,
             HeldLimits = setup.Owner.HeldLimits,
+            Stream = setup.Stream,
+            Range = setup.Range,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = isInLane ? null : method.FullName,
         };
@@ -75,6 +77,11 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
             // What a call can do without never takes the room of the application's metadata.
             extension.Sent = null;
             extension.HeldLimits = null;
+            if (extension.Stream is { IsStated: false })
+            {
+                extension.Stream = null;
+            }
+
             if (setup.Slot is not { OnlyAsks: true } && caller.User == 0)
             {
                 extension.Slot = null;

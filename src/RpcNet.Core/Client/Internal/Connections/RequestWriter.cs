@@ -88,7 +88,7 @@ internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptio
     /// <summary>Whether the call must ask for a slot before it sends this many bytes.</summary>
     public bool MustAskFirst(RpcMethod method, in CallSetup setup, int bytes)
     {
-        var isUninvited = setup.Slot is null or { OnlyAsks: false, IsInvited: false };
+        var isUninvited = setup.Slot is null or { Mode: not SlotMode.Ask, IsInvited: false };
         return bytes > MaxUninvitedBytes && isUninvited && settings.Peer.Slots?.Limits(method) == true;
     }
 

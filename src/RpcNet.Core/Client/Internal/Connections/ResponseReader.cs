@@ -59,6 +59,11 @@ internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOpti
     {
         var size = new ObjectSize(frame.Payload.Length, frame.Header.Flags.HasFlag(FrameFlags.Compressed));
         var item = ReadMessage(marshaller, frame.Header.Flags, frame.Payload, method);
+        if (!frame.Extension.IsEmpty && item is RpcStreamChunk first)
+        {
+            first.Info = ReadExtension(frame.Extension).Stream;
+        }
+
         reader.Memory!.Set(ref itemBytes, size.Of(item));
         if (itemBytes > 0 && PayloadCompression.CopiesPayload(marshaller, options.SerializerOf(method)))
         {

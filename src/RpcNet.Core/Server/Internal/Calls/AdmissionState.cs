@@ -8,6 +8,15 @@ internal struct AdmissionState
 {
     public AdmissionStage Stage;
 
+    /// <summary>Null until the call has reached its method's limit.</summary>
+    public ISlotOwner? Owner;
+
+    /// <summary>Whether the call has gone on without a slot, because its arguments are invalid.</summary>
+    public bool HasPassedQueue;
+
+    /// <summary>The wait of such a call, if it reaches its handler all the same.</summary>
+    public Task? LateEntry;
+
     /// <summary>Whether the call's cancellation may still be unread.</summary>
     public bool IsStale;
 
@@ -47,4 +56,7 @@ internal enum AdmissionStage : byte
 
     /// <summary>The call counts as running.</summary>
     Admitted,
+
+    /// <summary>The handler has returned, and the call has given back its slot.</summary>
+    Returned,
 }

@@ -75,6 +75,12 @@ internal abstract class IncomingCall
 
     public SlotTerms SlotTerms { get; protected set; }
 
+    /// <summary>What the caller says about its Stream argument.</summary>
+    public StreamInfo? InputInfo { get; protected set; }
+
+    /// <inheritdoc cref="RpcCallOptions.Range"/>
+    public StreamRange? Range { get; protected set; }
+
     /// <summary>Whether an RpcNet client has begun to send the call's input, so that it can't send the call again.</summary>
     public virtual bool HasSentInput => false;
 
@@ -204,6 +210,8 @@ internal abstract class IncomingCall
         HasSentItem = false;
         NullMember = null;
         SlotTerms = default;
+        InputInfo = null;
+        Range = null;
         Admission = default;
         Span = default;
         Method = null!;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RpcNet.ArgumentValidation;
 using RpcNet.Descriptions.Internal;
 using RpcNet.Framing;
@@ -82,18 +83,56 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     protected virtual RpcFilterDelegate Compose(RpcFilterDelegate filters) => filters;
 
     /// <summary>The messages that the client streams.</summary>
-    protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller) =>
-        Validator?.GuardItems(context.Call.ReadItems, marshaller, context) ?? context.Call.ReadItems(marshaller);
+    protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller)
+    {
+        var items = Validator?.GuardItems(context.Call.ReadItems, marshaller, context) ?? context.Call.ReadItems(marshaller);
+        return items is IAsyncEnumerable<RpcStreamChunk> chunks && context.Call.InputInfo is { } info
+            ? (IAsyncEnumerable<T>)(object)new DescribedChunks(chunks, info)
+            : items;
+    }
 
     /// <summary>Sends the messages that the handler streams.</summary>
-    protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>
-        context.Call.WriteItemsAsync(context, items, NullMemberLog?.Watch(context.Call, marshaller) ?? marshaller);
+    protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller)
+    {
+        if (typeof(T) == typeof(RpcStreamChunk))
+        {
+            items = (IAsyncEnumerable<T>)SendBytesAsync(context.Call, (IAsyncEnumerable<RpcStreamChunk>)items);
+        }
+
+        return context.Call.WriteItemsAsync(context, items, NullMemberLog?.Watch(context.Call, marshaller) ?? marshaller);
+    }
+
+    /// <summary>The first chunk of a Stream says that the handler has returned. Its slot doesn't wait for a slow reader.</summary>
+    private static async IAsyncEnumerable<RpcStreamChunk> SendBytesAsync(
+        IncomingCall call, IAsyncEnumerable<RpcStreamChunk> chunks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var isFirst = true;
+        await foreach (var chunk in chunks.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            if (isFirst)
+            {
+                isFirst = false;
+                call.Admission.Owner!.FreeSlot(call, fault: null);
+                chunk.Info = call.Range is { } range ? chunk.Source?.Select(range) : chunk.Source?.Info;
+            }
+
+            yield return chunk;
+        }
+    }
 
     /// <summary>A client keeps its input until here, so it can send the call again if a filter refuses it.</summary>
     private ValueTask EnterHandlerAsync(RpcCallContext context)
     {
-        var accepting = ((ServerCallContext)context).Call.AcceptAsync();
+        var call = ((ServerCallContext)context).Call;
+        var accepting = call.Admission.HasPassedQueue ? AcceptLateAsync(call) : call.AcceptAsync();
         return accepting.IsCompletedSuccessfully ? StartHandlerAsync(context) : StartHandlerAfterAsync(accepting, context);
+    }
+
+    /// <summary>A filter has made an invalid request valid, so the call needs its slot after all.</summary>
+    private static async ValueTask AcceptLateAsync(IncomingCall call)
+    {
+        await (call.Admission.LateEntry ??= call.Admission.Owner!.EnterLateAsync(call)).ConfigureAwait(false);
+        await call.AcceptAsync().ConfigureAwait(false);
     }
 
     private async ValueTask StartHandlerAfterAsync(ValueTask accepting, RpcCallContext context)

@@ -11,6 +11,9 @@ namespace RpcNet.Server.Internal;
 /// <param name="WaitsAnywhere">Whether the call could take a slot of another server.</param>
 internal readonly record struct SlotTerms(long Ticket, TimeSpan Age, CallerTerms? Caller, SlotMode? Mode, bool WaitsAnywhere)
 {
+    /// <summary>Whether the call must not run, and only wants a ticket.</summary>
+    public bool OnlyAsks => Mode is not (null or SlotMode.Run);
+
     public static SlotTerms Read(in FrameExtension extension, FrameFlags flags)
     {
         if (extension.Slot is not [var mode, var age, ..])

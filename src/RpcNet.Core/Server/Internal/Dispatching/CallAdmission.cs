@@ -17,7 +17,9 @@ namespace RpcNet.Server.Internal;
 /// All members can be called concurrently, for different calls.
 /// </remarks>
 /// <param name="slots">Null if no method can have a stated limit.</param>
-internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProvider time, ILogger logger)
+/// <param name="createScope">Null without a container.</param>
+internal sealed class CallAdmission(
+    MemoryGate memory, SlotGate? slots, Func<IRpcServiceScope>? createScope, TimeProvider time, ILogger logger) : ISlotOwner
 {
     private readonly ServerWaits _waits = new(time, logger);
 
@@ -46,8 +48,38 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
     /// <summary>Takes a received call through its method's limit. It then counts as running.</summary>
     public ValueTask<RpcFaultException?> EnterAsync(IncomingCall call)
     {
+        call.Admission.Owner = this;
         call.Admission.Stage = AdmissionStage.Limited;
         return AdmitAfterAsync(EnterLimitAsync(call), call);
+    }
+
+    public async Task EnterLateAsync(IncomingCall call)
+    {
+        FreeSlot(call, fault: null);
+        call.Admission.Stage = AdmissionStage.Limited;
+        call.Progress = CallProgress.Admitting;
+        if (await AdmitAfterAsync(EnterQueueAsync(SlotGate.FindQueue(call), call), call).ConfigureAwait(false) is { } fault)
+        {
+            throw fault;
+        }
+
+        call.Progress = CallProgress.Filtering;
+    }
+
+    public void FreeSlot(IncomingCall call, RpcFaultException? fault)
+    {
+        ref var state = ref call.Admission;
+        if (state.Stage == AdmissionStage.Admitted)
+        {
+            state.Stage = AdmissionStage.Returned;
+            call.Method.Load.Limit.AddRunning(state.Cohort!, -1, time);
+        }
+
+        if (state.Grant is not null)
+        {
+            slots!.Leave(call, fault);
+            state.Grant = null;
+        }
     }
 
     /// <summary>Gives back what the call has got.</summary>
@@ -56,16 +88,8 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
     {
         ref readonly var state = ref call.Admission;
         var method = call.Method;
-        if (state.Stage == AdmissionStage.Admitted)
-        {
-            method.Load.Limit.AddRunning(state.Cohort!, -1, time);
-        }
-
         FindPasses(call)?.Leave(call, fault);
-        if (state.Grant is not null)
-        {
-            slots!.Leave(call, fault);
-        }
+        FreeSlot(call, fault);
 
         // A call that ends while it's being authorized or received says nothing about the method.
         var isControlled = state.OverloadEntry is not null || method.Load.Slots is null;
@@ -154,19 +178,76 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
     /// <summary>Reads the request, and waits for the method's stated or measured limit.</summary>
     private ValueTask<RpcFaultException?> EnterLimitAsync(IncomingCall call)
     {
-        var method = call.Method;
-        if (call.SlotTerms.Mode is not (null or SlotMode.Run))
+        if (call.SlotTerms.OnlyAsks && slots is null)
         {
-            return new(slots?.AnswerAsk(call) ?? new(RpcStatusCode.InvalidArgument, "The server has no slots to ask for."));
+            return new(new RpcFaultException(RpcStatusCode.InvalidArgument, "The server has no slots to ask for."));
         }
 
-        method.ReadRequest(call.Context!);
-        if (SlotGate.FindQueue(call) is { } queue)
+        call.Admission.LacksArguments = call.SlotTerms is { OnlyAsks: true, Mode: not SlotMode.AskWithArguments };
+        if (!call.Admission.LacksArguments)
+        {
+            call.Method.ReadRequest(call.Context!);
+        }
+
+        var queue = SlotGate.FindQueue(call);
+        var isNew = call.SlotTerms.Ticket == SlotTickets.None;
+        if (queue is not null && isNew && call.Method.Validator is { ChecksArguments: true } && !slots!.HasFreeSlot(queue))
+        {
+            return EnterQueueIfValidAsync(queue, call);
+        }
+
+        return EnterQueueAsync(queue, call);
+    }
+
+    /// <param name="queue">Null without a stated limit.</param>
+    private ValueTask<RpcFaultException?> EnterQueueAsync(SlotQueue? queue, IncomingCall call)
+    {
+        if (call.SlotTerms.OnlyAsks)
+        {
+            return new(queue is null ? SlotGate.AskForRequest() : slots!.AnswerAsk(queue, call));
+        }
+
+        if (queue is not null)
         {
             return _waits.MeasureAsync(call, slots!.EnterAsync(queue, call));
         }
 
-        return method.Overload is { IsActive: true } gate ? _waits.MeasureAsync(call, EnterMeasuredLimitAsync(gate, call)) : default;
+        return call.Method.Overload is { IsActive: true } gate ? _waits.MeasureAsync(call, EnterMeasuredLimitAsync(gate, call)) : default;
+    }
+
+    /// <summary>An invalid call goes on without a slot. Its filters then see it as usual, and its validation fails after them.</summary>
+    private async ValueTask<RpcFaultException?> EnterQueueIfValidAsync(SlotQueue queue, IncomingCall call)
+    {
+        var mayBeInvalid = call.Admission.LacksArguments || await IsInvalidAsync(call).ConfigureAwait(false);
+        if (!mayBeInvalid)
+        {
+            return await EnterQueueAsync(queue, call).ConfigureAwait(false);
+        }
+
+        if (call.SlotTerms.OnlyAsks)
+        {
+            return SlotGate.AskForRequest();
+        }
+
+        call.Admission.HasPassedQueue = true;
+        return null;
+    }
+
+    /// <summary>The rules get a scope of their own. The call's services must not be created before its filters have run.</summary>
+    private async ValueTask<bool> IsInvalidAsync(IncomingCall call)
+    {
+        var scope = createScope?.Invoke();
+        try
+        {
+            return await call.Method.Validator!.WouldRefuseAsync(call.Context!, scope?.Services).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (scope is not null)
+            {
+                await scope.DisposeAsync().ConfigureAwait(false);
+            }
+        }
     }
 
     private async ValueTask<RpcFaultException?> EnterMeasuredLimitAsync(OverloadGate gate, IncomingCall call)

@@ -49,6 +49,19 @@ internal sealed class SlotGate
         return call.Method.FindOwnSlots?.Invoke(call.Context!) ?? cohort.Queue;
     }
 
+    /// <summary>Whether a call that arrives now would get a slot.</summary>
+    public bool HasFreeSlot(SlotQueue queue)
+    {
+        lock (queue.Gate)
+        {
+            return queue.HasFreeSlot(Now);
+        }
+    }
+
+    /// <summary>Answers a call that only asks for a ticket, but must come as an ordinary request.</summary>
+    public static RpcFaultException AskForRequest() =>
+        SlotTickets.CreateFault("The server needs the call itself.", new SlotTicket(SlotTickets.NeedsArguments));
+
     public ServerMethod[] CreateMethods() => new SlotService(_tickets, FindDrain).CreateMethods();
 
     /// <summary>Notes which methods have limits. Returns whether there's one that earlier connections don't know of.</summary>
@@ -77,21 +90,9 @@ internal sealed class SlotGate
     }
 
     /// <summary>Answers an authorized call that only asks for a ticket.</summary>
-    public RpcFaultException AnswerAsk(IncomingCall call)
+    public RpcFaultException AnswerAsk(SlotQueue queue, IncomingCall call)
     {
-        var context = call.Context!;
-        call.Admission.LacksArguments = call.SlotTerms.Mode != SlotMode.AskWithArguments;
-        if (!call.Admission.LacksArguments)
-        {
-            call.Method.ReadRequest(context);
-        }
-
-        if (FindQueue(call) is not { } queue)
-        {
-            return SlotTickets.CreateFault("The call needs no slot.", new SlotTicket(SlotTickets.NeedsArguments));
-        }
-
-        var caller = _callers.Of(context);
+        var caller = _callers.Of(call.Context!);
         lock (queue.Gate)
         {
             if (queue.TryGrant(caller, Now) is { } grant)
@@ -176,7 +177,8 @@ internal sealed class SlotGate
     }
 
     /// <summary>Whether the call can be answered with a ticket. An input can be sent only once.</summary>
-    private static bool CanWaitAtClient(IncomingCall call) => call.SlotTerms.Mode is not null && !call.HasSentInput;
+    private static bool CanWaitAtClient(IncomingCall call) =>
+        call.SlotTerms.Mode is not null && !call.HasSentInput && !call.Admission.HasPassedQueue;
 
     private static string Describe(SlotQueue queue) => $"{queue.Name} is busy (slots: {queue.Slots}, queue: {queue.MaxWaiting}).";
 

@@ -73,9 +73,10 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting, bool lim
         }
     }
 
+    public bool HasFreeSlot(TimeSpan now) => _order.Count == 0 && CanGrant(now);
+
     /// <summary>Returns a grant if the caller needn't wait.</summary>
-    public SlotGrant? TryGrant(object caller, TimeSpan now) =>
-        _order.Count == 0 && CanGrant(now) ? Grant(_room.GetCaller(caller), now) : null;
+    public SlotGrant? TryGrant(object caller, TimeSpan now) => HasFreeSlot(now) ? Grant(_room.GetCaller(caller), now) : null;
 
     /// <summary>Whether MaxWaiting applies to the claim's calls.</summary>
     public bool Limits(SlotClaim claim) => _room.Limits(claim);

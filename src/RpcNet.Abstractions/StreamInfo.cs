@@ -1,0 +1,41 @@
+namespace RpcNet;
+
+/// <summary>What the sender of a <see cref="Stream"/> says about it.</summary>
+/// <param name="Length">The bytes from the stream's position to its end, whatever range was asked for.</param>
+internal sealed record StreamInfo(long? Length, string? Name, string? ContentType)
+{
+    /// <summary>Whether the sender has applied the call's <see cref="StreamRange"/>.</summary>
+    public bool HasRange { get; init; }
+
+    /// <summary>Changes when a file changes. Only a call with a range gets it.</summary>
+    public long? Version { get; init; }
+
+    /// <summary>Whether the application has stated something, so that the call must fail if that can't be sent.</summary>
+    public bool IsStated => Name is not null || ContentType is not null;
+}
+
+/// <summary>The part of a <see cref="Stream"/> result that an HTTP caller wants. Only a stream that can seek follows it.</summary>
+/// <param name="Count">Null for the rest.</param>
+internal sealed record StreamRange(long Skip, long? Count);
+
+/// <summary>The input of a call, if it may be the chunks of a <see cref="Stream"/>.</summary>
+internal interface IStreamInput
+{
+    /// <summary>Null if nothing is known.</summary>
+    StreamInfo? Info { get; }
+
+    /// <summary>Whether another enumeration would give the same bytes. It can become false. Any thread may ask.</summary>
+    bool CanRepeat { get; }
+}
+
+/// <summary>Chunks that can be read once, and what their sender has said about them.</summary>
+internal sealed class DescribedChunks(IAsyncEnumerable<RpcStreamChunk> chunks, StreamInfo info)
+    : IAsyncEnumerable<RpcStreamChunk>, IStreamInput
+{
+    public StreamInfo Info => info;
+
+    public bool CanRepeat => false;
+
+    public IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+        chunks.GetAsyncEnumerator(cancellationToken);
+}
