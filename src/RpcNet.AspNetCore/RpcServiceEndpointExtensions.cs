@@ -20,12 +20,13 @@ public static partial class RpcServiceEndpointExtensions
 {
     /// <summary>Maps each method of a contract to <c>POST /service/method</c>, with the arguments as a JSON object.</summary>
     /// <remarks>
+    /// A method with <see cref="RpcMethodAttribute.ReadOnly"/> also answers GET, with the arguments in the query.
     /// Calls go to this process's service if it has one, or else through the contract's client. The service authorizes the HTTP caller, who never
     /// gets this process's own rights. Methods that HTTP can't carry are named in the log. Each endpoint has its <see cref="RpcMethod"/> as
     /// metadata, and attributes such as <c>[EnableRateLimiting]</c> from the contract and a local service's class.
     /// <para>
-    /// Server-sent events start with the first item, or with a comment after 5 s. When the application stops, streams fail after
-    /// <c>RpcNet:Server:DrainTimeout</c>.
+    /// Server-sent events start with the first item, or with a comment after 5 s. When the application stops, streams fail at
+    /// the end of the drain (<c>RpcNet:Server:DrainTimeout</c>).
     /// </para>
     /// <para>
     /// A request gets 413 if its JSON exceeds <c>RpcNet:Server:MaxMessageBytes</c>, if its message exceeds 5 times that limit, or if its
@@ -59,7 +60,7 @@ public static partial class RpcServiceEndpointExtensions
         var sockets = services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
         sockets.MaxReadBufferSize = ReadAhead.Limit(sockets.MaxReadBufferSize);
         var backend = ServiceBackend.Find(contract, client, services);
-        var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.AspNetCore.Services");
+        var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), ServiceBackend.LogCategory);
         var binder = new ContractBinder<TService>(methods ?? (static _ => true), backend.Implementation, logger);
         contract.Bind(binder);
         binder.Omitted.ForEach(omitted => LogOmitted(logger, omitted.Method.FullName, omitted.Reason));
@@ -67,17 +68,34 @@ public static partial class RpcServiceEndpointExtensions
         var openApi = new OpenApiBridge(contract.ServiceName, logger);
         foreach (var model in binder.Methods)
         {
-            RequestDelegate handle = new MethodEndpoint(model, backend, services.GetClock(), logger).HandleAsync;
-            var pattern = RoutePatternFactory.Parse("/" + model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal));
-
-            // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
-            var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata([HttpMethods.Post]), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
-            endpoint.DisableCookieRedirect()
-                .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
-            openApi.Describe(endpoint, model);
+            Map(model, HttpMethods.Post);
+            if (model.AnswersGet)
+            {
+                var get = model with { IsGet = true };
+                Map(get, HttpMethods.Get);
+                if (model.Response == ResponseKind.Bytes)
+                {
+                    Map(get, HttpMethods.Head).ExcludeFromDescription();
+                }
+            }
         }
 
         return group;
+
+        IEndpointConventionBuilder Map(HttpMethodModel model, string verb)
+        {
+            RequestDelegate handle = new MethodEndpoint(model, backend, services.GetClock(), logger).HandleAsync;
+            var path = model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal);
+
+            // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
+            var endpoint = group.Map(RoutePatternFactory.Parse("/" + path), handle)
+                .WithMetadata(new HttpMethodMetadata([verb]), model.Method, handle.Method)
+                .WithDisplayName($"RPC: {model.Method}");
+            endpoint.DisableCookieRedirect()
+                .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
+            openApi.Describe(endpoint, model);
+            return endpoint;
+        }
     }
 
     [LoggerMessage(6003, LogLevel.Warning, "{Method} isn't available over HTTP, because {Reason}")]

@@ -80,37 +80,51 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
     }
 
     /// <summary>Writes a query as the arguments' object. A list repeats its name, and an object is JSON.</summary>
+    /// <param name="replacement">The JSON of the parameter <paramref name="replaced"/>; null if the query has that too.</param>
     /// <exception cref="RpcFaultException">InvalidArgument: a value is malformed.</exception>
-    public void WriteQuery(IQueryCollection query, IBufferWriter<byte> body)
+    public void WriteQuery(IQueryCollection query, IBufferWriter<byte> body, JsonMember? replaced = null, string? replacement = null)
     {
         using var json = new Utf8JsonWriter(body, JsonDialect.Http.WriterOptions);
         json.WriteStartObject();
-        foreach (var parameter in parameters.Where(p => query.ContainsKey(p.Name)))
+        foreach (var parameter in parameters)
         {
-            var form = parameter.Form!.NotNull;
-            if (IsRepeated(form))
+            try
             {
-                json.WriteStartArray(parameter.Name);
-                query[parameter.Name].ToList().ForEach(value => WriteValue(form.Element!, value!));
-                json.WriteEndArray();
-                continue;
+                WriteParameter(parameter);
             }
-
-            foreach (var value in query[parameter.Name])
+            catch (Exception e) when (e is JsonException or ArgumentException)
             {
-                try
-                {
-                    json.WritePropertyName(parameter.Name);
-                    WriteValue(form, value!);
-                }
-                catch (Exception e) when (e is JsonException or ArgumentException)
-                {
-                    throw CreateFault(Malformed(e, parameter.Name));
-                }
+                throw CreateFault(Malformed(e, parameter.Name));
             }
         }
 
         json.WriteEndObject();
+
+        void WriteParameter(JsonMember parameter)
+        {
+            var form = parameter.Form!.NotNull;
+            var values = query[parameter.Name];
+            if (parameter == replaced && replacement is not null)
+            {
+                json.WritePropertyName(parameter.Name);
+                json.WriteRawValue(replacement);
+            }
+            else if (!IsRepeated(form))
+            {
+                foreach (var value in values)
+                {
+                    json.WritePropertyName(parameter.Name);
+                    WriteValue(form, value!);
+                }
+            }
+            else if (values.Count > 0 || parameter.IsRequired)
+            {
+                // A query has no other way to say that a list is empty.
+                json.WriteStartArray(parameter.Name);
+                values.ToList().ForEach(value => WriteValue(form.Element!, value!));
+                json.WriteEndArray();
+            }
+        }
 
         void WriteValue(JsonForm form, string value)
         {

@@ -17,7 +17,8 @@ internal sealed class OperationWriter(HttpMethodModel model, SchemaSet schemas)
 
     public JsonObject Write()
     {
-        var operation = new JsonObject { ["operationId"] = $"{model.Method.ServiceName}.{model.Method.Name}", ["responses"] = DescribeResponses() };
+        var id = $"{model.Method.ServiceName}.{model.Method.Name}{(model.IsGet ? ".Get" : "")}";
+        var operation = new JsonObject { ["operationId"] = id, ["responses"] = DescribeResponses() };
         foreach (var (name, tag) in new[] { ("summary", "summary"), ("description", "remarks") })
         {
             if (XmlComments.Read(model.Declaration, tag) is { } text)
@@ -28,7 +29,11 @@ internal sealed class OperationWriter(HttpMethodModel model, SchemaSet schemas)
 
         operation["deprecated"] = model.Declaration.IsDefined(typeof(ObsoleteAttribute), inherit: false);
         var parameters = model.Forms.Arguments.Parameters;
-        if (model.TakesBytes)
+        if (model.IsGet)
+        {
+            operation["parameters"] = new JsonArray([.. parameters.Select(DescribeQuery)]);
+        }
+        else if (model.TakesBytes)
         {
             operation["parameters"] = new JsonArray([.. parameters.Select(DescribeQuery)]);
             operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content(Bytes, Binary()) };

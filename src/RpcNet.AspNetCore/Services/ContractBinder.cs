@@ -82,6 +82,7 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted, T
                 var rules = MethodAttributes.Read(typeof(TService), method, implementation ?? typeof(TService));
                 Methods.Add(new HttpMethodModel(method, declaration, forms, takesBytes, response, forward)
                 {
+                    Resume = ResumeParameter.Find(declaration, forms.Arguments),
                     IsGuarded = rules.Count > 0 && !rules.Exists(static a => a.Opens),
                     IsPublic = rules.Exists(static a => a.Opens),
                     ReadArguments = (json, limit, isForwarded) => forms.Arguments.Read(json, request, limit, isForwarded),

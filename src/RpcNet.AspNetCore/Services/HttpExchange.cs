@@ -24,7 +24,14 @@ internal sealed class HttpExchange(
 
     public RequestSide Request { get; } = new(http, model, limits, memory);
 
-    public ResponseSide Response { get; } = new(http, model, limits, memory, time);
+    public ResponseSide Response => field ??= new(http, model, limits, memory, time) { Download = Download, EventIds = EventIds };
+
+    /// <summary>Null unless the result is a Stream.</summary>
+    public Download? Download { get; } = model.Response == ResponseKind.Bytes ? new(http, model) : null;
+
+    /// <summary>Null unless a browser may read the response as an EventSource.</summary>
+    public EventIds? EventIds =>
+        model is { IsGet: true, Response: ResponseKind.Events } ? field ??= new(http.Request, model, Request) : null;
 
     /// <summary>The authentication schemes that a local method asks for; none for the default.</summary>
     public IReadOnlyList<string> Schemes { get; set; } = [];

@@ -28,6 +28,15 @@ internal enum ResponseKind
 internal sealed record HttpMethodModel(
     RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync)
 {
+    /// <summary>Whether the method only reads. A GET request has no body for a Stream.</summary>
+    public bool AnswersGet => !TakesBytes && Declaration.GetCustomAttribute<RpcMethodAttribute>() is { ReadOnly: true };
+
+    /// <summary>Whether the requests are GET or HEAD, with their arguments in the query. A method that only reads has two models.</summary>
+    public bool IsGet { get; init; }
+
+    /// <summary>Null if the method can't resume.</summary>
+    public ResumeParameter? Resume { get; init; }
+
     /// <summary>Whether the attributes of the contract or of a local service's class refuse some callers.</summary>
     public bool IsGuarded { get; init; }
 

@@ -79,7 +79,12 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         base.End();
     }
 
-    protected override ValueTask ReceiveBodyAsync() => exchange.Request.ReceiveAsync(isForwarded: false, CancellationToken);
+    protected override ValueTask ReceiveBodyAsync()
+    {
+        InputInfo = exchange.Request.UploadInfo;
+        Range = exchange.Download?.Range;
+        return exchange.Request.ReceiveAsync(isForwarded: false, CancellationToken);
+    }
 
     /// <summary>A handler that waits for more of its Stream ends with its call, even if it passes no token.</summary>
     private async IAsyncEnumerable<T> ReadUntilCancelled<T>([EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -60,11 +60,33 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     private async Task RespondAsync(HttpExchange exchange)
     {
         var http = exchange.Http;
+        if (exchange.EventIds is not null)
+        {
+            // The response depends on a header that isn't part of the cache's key.
+            exchange.Response.KeepOutOfCache();
+        }
+
         try
         {
             await backend.Doors.CatchUpAsync(http.RequestAborted).ConfigureAwait(false);
-            await RequestHeaderRules.CheckAsync(http, model.TakesBytes, backend.Limits).ConfigureAwait(false);
-            var fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
+            if (!model.IsGet)
+            {
+                await RequestHeaderRules.CheckAsync(http, model.TakesBytes, backend.Limits).ConfigureAwait(false);
+            }
+
+            if (exchange.EventIds is { HasEnded: true })
+            {
+                await exchange.Response.SendNoContentAsync().ConfigureAwait(false);
+                return;
+            }
+
+            RpcFaultException? fault;
+            do
+            {
+                fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
+            }
+            while (fault is null && exchange.Download?.TryRestart() == true);
+
             if (fault is not null)
             {
                 exchange.Aborted.ThrowIfCancellationRequested();
@@ -91,7 +113,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         catch (OperationCanceledException e) when (exchange.Aborted.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
         {
             var stopping = new BadHttpRequestException("The server is shutting down.", StatusCodes.Status503ServiceUnavailable);
-            await exchange.Response.FailAsync(FaultProblems.Create(stopping), e).ConfigureAwait(false);
+            await exchange.Response.FailAsync(FaultProblems.Create(stopping), e, mayResume: true).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RequestDecompression;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -15,9 +16,19 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     private readonly OutsideReads _reads = new();
     private ArrivingBody? _upload;
     private UnreadUpload? _unread;
+    private UploadCopy? _copy;
 
     /// <summary>Why the body can't be received. The caller gets that, whatever the handler makes of it.</summary>
     public BadHttpRequestException? Failure { get; private set; }
+
+    /// <summary>JSON that replaces the query's argument with [RpcResume]; null for none.</summary>
+    public string? ResumeArgument { get; set; }
+
+    /// <summary>Null unless the call may be sent again after it has read its Stream.</summary>
+    public UploadCopies? Copies { get; set; }
+
+    /// <summary>What the headers say about a Stream argument; null without one.</summary>
+    public StreamInfo? UploadInfo { get; private set; }
 
     /// <exception cref="RpcFaultException">InvalidArgument: a header is malformed.</exception>
     public RpcMetadata ReadMetadata()
@@ -32,15 +43,15 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     public async ValueTask ReceiveAsync(bool isForwarded, CancellationToken cancellationToken)
     {
         using var copy = new PooledBufferWriter();
-        if (model.TakesBytes)
+        if (model.TakesBytes || model.IsGet)
         {
-            if (!isForwarded)
+            if (model.TakesBytes && !isForwarded)
             {
                 // The buffer for the chunks. A channel counts it for a forwarded call.
                 memory.Call.Add(ChunkSource.ChunkBytes);
             }
 
-            model.Forms.Arguments.WriteQuery(http.Request.Query, copy);
+            model.Forms.Arguments.WriteQuery(http.Request.Query, copy, model.Resume?.Member, ResumeArgument);
             await _arguments.CreateAsync(copy.WrittenMemory, isForwarded, cancellationToken).ConfigureAwait(false);
             return;
         }
@@ -86,10 +97,26 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     public T GetArguments<T>() => (T)_arguments.Value!;
 
     /// <summary>Returns the body as the chunks of a Stream argument.</summary>
-    public IAsyncEnumerable<T> ReadItems<T>() => (IAsyncEnumerable<T>)ReadChunksAsync();
+    public IAsyncEnumerable<T> ReadItems<T>()
+    {
+        if (Copies is null)
+        {
+            return (IAsyncEnumerable<T>)(object)new DescribedChunks(ReadChunksAsync(), UploadInfo!);
+        }
+
+        _copy = new UploadCopy(ReadChunksAsync(), UploadInfo!, Copies);
+        return (IAsyncEnumerable<T>)(object)_copy;
+    }
 
     /// <summary>Stops reading the body.</summary>
-    public ValueTask EndAsync() => _reads.EndAsync(static request => request._upload!.CancelPendingRead(), this);
+    public async ValueTask EndAsync()
+    {
+        await _reads.EndAsync(static request => request._upload!.CancelPendingRead(), this).ConfigureAwait(false);
+        if (_copy is not null)
+        {
+            await _copy.EndAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Lets go of the arguments, so that a caller that reads slowly doesn't keep them alive.</summary>
     public void ReleaseArguments() => _arguments.Release();
@@ -100,6 +127,9 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     /// <inheritdoc cref="RequestMemory.ThrowIfNoRoom"/>
     public void BeginUpload()
     {
+        // Middleware that decompresses the body leaves its Content-Length as it was.
+        var mayExpand = http.RequestServices.GetService<IRequestDecompressionProvider>() is not null;
+        UploadInfo = new StreamInfo(mayExpand ? null : http.Request.ContentLength, Name: null, http.Request.ContentType);
         var isLarge = http.Request.ContentLength is null or > OutsideMemory.SmallBytes;
         var sockets = HttpProtocol.IsHttp11(http.Request.Protocol) ? http.RequestServices.GetService<IOptions<SocketTransportOptions>>() : null;
         _unread = memory.BeginUpload(http.Request.ContentLength, isLarge, sockets?.Value.MaxReadBufferSize ?? OutsideMemory.WaitingBytes);

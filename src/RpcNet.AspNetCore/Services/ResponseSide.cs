@@ -26,6 +26,12 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
 
     public bool IsForwarded { get; set; }
 
+    /// <inheritdoc cref="HttpExchange.Download"/>
+    public Download? Download { get; init; }
+
+    /// <inheritdoc cref="HttpExchange.EventIds"/>
+    public EventIds? EventIds { get; init; }
+
     /// <summary>Called before a stream begins, to add the metadata that the handler has set so far.</summary>
     public Action? OnBeginning { get; set; }
 
@@ -49,7 +55,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
 
         foreach (var (key, value) in metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)))
         {
-            http.Response.Headers.Append(key, OutsideHeaders.ToHeaderValue(value.ToString()));
+            http.Response.Headers.Append(key, FileHeaders.ToHeaderValue(key, value.ToString()));
         }
     }
 
@@ -99,14 +105,19 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
                 {
                     // A handler may answer its cancellation by ending the stream, which then isn't complete.
                     cancellationToken.ThrowIfCancellationRequested();
+                    Download?.OnEnded();
                     return;
                 }
 
                 var item = enumerator.Current;
                 var writing = item is RpcStreamChunk chunk
-                    ? WriteChunkAsync(chunk.Bytes, cancellationToken)
+                    ? WriteChunkAsync(chunk, cancellationToken)
                     : WriteEventAsync(item, marshaller, cancellationToken);
                 await writing.ConfigureAwait(false);
+                if (Download is { HasEnough: true })
+                {
+                    return;
+                }
             }
         }
         finally
@@ -129,17 +140,24 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         {
             case ResponseKind.None:
             case ResponseKind.Bytes when !HasBegun:
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
+                return SendNoContentAsync();
+            case ResponseKind.Bytes:
+                _unsent.Write(Download!.LastByte);
 
-                // Until the response has started, a policy can allow its storage again.
-                return Cache is { AllowCacheStorage: false } ? new(http.Response.Body.FlushAsync(CancellationToken.None)) : default;
+                // A status such as 304 must not get a body, not even an empty one.
+                return _unsent.Count > 0 ? FlushAsync(cancellationToken) : new(http.Response.StartAsync(cancellationToken));
             case ResponseKind.Json:
                 http.Response.ContentType = "application/json; charset=utf-8";
                 http.Response.ContentLength = _unsent.Count;
                 break;
             default:
                 OnBeginning = null;
-                Begin();
+                BeginEvents();
+                if (EventIds is not null)
+                {
+                    _unsent.Write([.. "event: end\ndata:\n"u8, .. EventIds.End, (byte)'\n']);
+                }
+
                 break;
         }
 
@@ -147,9 +165,18 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         return FlushAsync(model.Response == ResponseKind.Json ? CancellationToken.None : cancellationToken);
     }
 
+    public ValueTask SendNoContentAsync()
+    {
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+
+        // Until the response has started, a policy can allow its storage again.
+        return Cache is { AllowCacheStorage: false } ? new(http.Response.Body.FlushAsync(CancellationToken.None)) : default;
+    }
+
     /// <summary>Ends the response of a call that has failed. Bytes have no place for that, so the connection breaks instead of ending a part of a file.</summary>
+    /// <param name="mayResume">Whether a browser should make the call again. A job that crashes its workers must not return.</param>
     /// <exception cref="ConnectionAbortedException">The connection was broken.</exception>
-    public async Task FailAsync(ProblemDetails problem, Exception cause)
+    public async Task FailAsync(ProblemDetails problem, Exception cause, bool mayResume = false)
     {
         if (HasBegun || problem.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
         {
@@ -163,7 +190,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         }
         else if (model.Response == ResponseKind.Events)
         {
-            _unsent.Write([.. "event: error\ndata: "u8, .. FaultProblems.Serialize(problem), .. "\n\n"u8]);
+            var id = EventIds is null || mayResume ? [] : EventIds.End;
+            _unsent.Write([.. "event: error\ndata: "u8, .. FaultProblems.Serialize(problem), (byte)'\n', .. id, (byte)'\n']);
             await FlushAsync(CancellationToken.None).ConfigureAwait(false);
         }
         else
@@ -205,33 +233,54 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
                 return await moving.ConfigureAwait(false);
             }
 
-            Begin();
+            BeginEvents();
             _unsent.Write(":\n\n"u8);
+        }
+    }
+
+    private void BeginEvents()
+    {
+        if (!HasBegun)
+        {
+            OnBeginning?.Invoke();
+            http.Response.ContentType = "text/event-stream";
+            Begin();
         }
     }
 
     private void Begin()
     {
-        if (HasBegun)
-        {
-            return;
-        }
-
-        OnBeginning?.Invoke();
         HasBegun = true;
-        http.Response.ContentType = model.Response == ResponseKind.Events ? "text/event-stream" : "application/octet-stream";
-        http.Response.Headers.CacheControl = http.Response.Headers.CacheControl.Count > 0 ? http.Response.Headers.CacheControl : "no-cache, no-store";
+        var headers = http.Response.Headers;
+        headers.CacheControl = headers.CacheControl.Count > 0 ? headers.CacheControl : "no-cache, no-store";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        if (headers.ContentLength is null)
+        {
+            // Otherwise nginx holds back the response until it has filled a buffer.
+            headers.TryAdd("X-Accel-Buffering", "no");
+        }
     }
 
-    private ValueTask WriteChunkAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
+    private async ValueTask BeginBytesAsync(RpcStreamChunk first, CancellationToken cancellationToken)
+    {
+        // A later failure could only break the connection.
+        memory.ThrowIfExhausted();
+        OnBeginning?.Invoke();
+        if (await Download!.TryBeginAsync(first.Info).ConfigureAwait(false))
+        {
+            Begin();
+            await WriteChunkAsync(first, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private ValueTask WriteChunkAsync(RpcStreamChunk chunk, CancellationToken cancellationToken)
     {
         if (!HasBegun)
         {
-            // A later failure could only break the connection.
-            memory.ThrowIfExhausted();
-            Begin();
+            return BeginBytesAsync(chunk, cancellationToken);
         }
+
+        var bytes = Download!.Take(chunk.Bytes);
 
         // A channel counts its own chunk.
         memory.HoldDownload(IsForwarded ? 0 : ChunkSource.ChunkBytes);
@@ -246,7 +295,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
 
     private ValueTask WriteEventAsync<T>(T item, RpcMarshaller<T> marshaller, CancellationToken cancellationToken)
     {
-        Begin();
+        BeginEvents();
         var (start, payload) = (_unsent.Count, Scratch.Rent());
         try
         {
@@ -266,7 +315,9 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             memory.Call.Set(ref _itemBytes, IsForwarded ? 0 : payload.Count);
             _unsent.Write("data: "u8);
             model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
-            _unsent.Write("\n\n"u8);
+            _unsent.Write("\n"u8);
+            EventIds?.Write(payload.WrittenMemory, _unsent);
+            _unsent.Write("\n"u8);
         }
         catch
         {

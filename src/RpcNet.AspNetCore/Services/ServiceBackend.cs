@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RpcNet.Client;
+using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
@@ -15,6 +17,8 @@ namespace RpcNet.AspNetCore.Services;
 /// <param name="services">The application's services. They're first used after it has started, so that the start reports wrong settings.</param>
 internal sealed class ServiceBackend(Type contract, string? client, IServiceProvider services)
 {
+    public const string LogCategory = "RpcNet.AspNetCore.Services";
+
     public RequestLimits Limits =>
         field ??= new(services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<OutsideMemory>());
 
@@ -25,6 +29,9 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
     public bool KnowsUser => client is null || services.GetRequiredService<RpcNetSettings>().Clients[client].ForwardsUser;
 
     public OutsideDoors Doors => field ??= services.GetRequiredService<OutsideDoors>();
+
+    private UploadCopies Copies => field ??= new(
+        SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), LogCategory), services.GetClock());
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
 
@@ -63,6 +70,7 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
         {
             var metadata = exchange.Request.ReadMetadata();
             exchange.Response.LimitCaching(metadata, KnowsUser);
+            exchange.Request.ResumeArgument = exchange.Download?.ResumeArgument ?? exchange.EventIds?.FindResumeArgument();
             if (model.TakesBytes)
             {
                 exchange.Request.BeginUpload();
@@ -110,11 +118,13 @@ internal sealed class ServiceBackend(Type contract, string? client, IServiceProv
         }
 
         exchange.Response.IsForwarded = true;
+        exchange.Request.Copies = model.Method.Idempotent ? Copies : null;
         Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
         var options = new RpcCallOptions
         {
             IsForwarded = true,
             Metadata = metadata,
+            Range = exchange.Download?.Range,
             OnResponseMetadata = addHeaders,
             OnTrailers = addHeaders,
             Scope = ClientChannels.FindScopeOfRequest(Channel, exchange.Http.RequestServices),
