@@ -1,20 +1,20 @@
+using System.ComponentModel.DataAnnotations;
 using RpcNet;
 
 namespace FileTransfer;
 
-[RpcService("files.v1.Files")]
-public interface IFiles
+[RpcService("files.v1.Documents")]
+public interface IDocuments
 {
-    Task UploadAsync(string name, Stream content, CancellationToken cancellationToken = default);
+    /// <summary>Stores a file. The caller chooses the id, so a second try replaces the first.</summary>
+    [RpcMethod(Idempotent = true)]
+    Task UploadAsync(Guid id, [Length(1, 255)] string name, Stream content, CancellationToken cancellationToken = default);
 
-    ValueTask<long> GetLengthAsync(string name, CancellationToken cancellationToken = default);
+    /// <summary>Reports the conversion in percent. It only derives a result, as a cache does, so a link may start it.</summary>
+    [RpcMethod(ReadOnly = true)]
+    IAsyncEnumerable<int> ConvertAsync(Guid id, [RpcResume, Range(0, 100)] int done = 0, CancellationToken cancellationToken = default);
 
-    /// <summary>Opens a file for reading.</summary>
-    /// <param name="name">The file's name.</param>
-    /// <param name="offset">
-    /// The number of bytes that the caller already has. Because of [RpcResume], RpcNet counts on from there: if the server is lost, the client
-    /// asks another one for the rest.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    ValueTask<Stream> OpenAsync(string name, [RpcResume] long offset = 0, CancellationToken cancellationToken = default);
+    /// <summary>Opens the result, from the byte that a browser or RpcNet asks for.</summary>
+    [RpcMethod(ReadOnly = true)]
+    Task<Stream> DownloadAsync(Guid id, [RpcResume] long offset = 0, CancellationToken cancellationToken = default);
 }

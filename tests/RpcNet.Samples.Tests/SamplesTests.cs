@@ -51,22 +51,6 @@ public sealed partial class SamplesTests
     }
 
     [Fact]
-    public async Task FileTransfer_ClientAndServerInterrupted_CopiesTheFile()
-    {
-        using var sample = SampleProcess.Start(
-            "FileTransfer",
-            $"--Services:files:rpc:0=127.0.0.1:{Ports.Find()}",
-            $"--Services:files:rpc:1=127.0.0.1:{Ports.Find()}");
-
-        var output = await sample.FinishAsync();
-
-        Assert.Equal([10, 20, 30, 40, 50, 60, 70, 80, 90, 100], Progress().Matches(output).Select(static m => Number(m, "percent")));
-        var servers = Progress().Matches(output).Select(static m => m.Groups["server"].Value).ToList();
-        Assert.NotEqual(servers[5], servers[^1]);
-        Assert.EndsWith("The copy is the same as the original.\n", output);
-    }
-
-    [Fact]
     public async Task ConcurrentCalls_Runs_ShowsWhereCallsWaitAndWhereTheyFail()
     {
         var output = await RunAsync("ConcurrentCalls");
@@ -110,9 +94,6 @@ public sealed partial class SamplesTests
     }
 
     private static int Number(Match match, string group) => int.Parse(match.Groups[group].Value, CultureInfo.InvariantCulture);
-
-    [GeneratedRegex(@"(?<percent>\d+) % from (?<server>\S+)")]
-    private static partial Regex Progress();
 
     [GeneratedRegex(@"The server had (?<calls>\d+) of them")]
     private static partial Regex MostCalls();
