@@ -64,7 +64,7 @@ public sealed class RpcMethodAttribute : Attribute
 /// items, the last one that it has, or null. The method must return a stream and take none, and it must be able to run twice.
 /// For a <see cref="Stream"/> result, it's a <see cref="long"/> that counts bytes. The client adds its count to the value
 /// that the caller passed. Resuming after a lost server doesn't use the retry budget. <c>MaxAttempts</c> limits the attempts
-/// without a new item, and the servers that may crash in a row.
+/// without a new item, and the servers that the stream may lose in a row.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class RpcResumeAttribute : Attribute;

@@ -103,11 +103,8 @@ public class RpcFaultException : Exception
     /// <summary>Whether a batcher has made the fault. It's then about a part of a call, as the fault of a nested call is.</summary>
     internal bool IsFromBatcher => Data.Contains(BatcherMark);
 
-    /// <summary>Whether the call's connection has ended because its server stops in an orderly way.</summary>
-    internal bool IsServerStopping { get; init; }
-
-    /// <summary>Names the server that a call has lost; 0 if it isn't known.</summary>
-    internal long ServerProcess { get; init; }
+    /// <summary>Null unless a running attempt has lost its server.</summary>
+    internal ServerLoss? Loss { get; init; }
 
     /// <summary>Unless it's 0, the call hasn't failed. It can wait for one of the server's slots with this ticket.</summary>
     internal long SlotTicket { get; init; }

@@ -201,11 +201,11 @@ public sealed class MoveTests : TargetTests
     {
         await using var d = await StartAsync(agents: 1);
         var client = d.Client(TargetKind.Agents);
-        var calls = JobKinds.Select(k => new Job(k, 15_000)).ToDictionary(static j => j, j => d.Cluster.RunAsync(() => client.RunAsync(j)));
+        var calls = JobKinds.Select(k => new Job(k, 30_000)).ToDictionary(static j => j, j => d.Cluster.RunAsync(() => client.RunAsync(j)));
         await d.AdvanceAsync(1);
 
         await d.RemoveAsync(HolderOf(d));
-        await d.AdvanceAsync(17);
+        await d.AdvanceAsync(32);
 
         Assert.All(calls, static call => Assert.True(call.Key.IsIdempotent
             ? call.Value.IsCompletedSuccessfully

@@ -25,7 +25,7 @@ public sealed class CrashLoopTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Address, 1)]
-    [TierData(Tier.CI, TargetKind.Cluster, 500)]
+    [TierData(Tier.CI, TargetKind.Cluster, 230)]
     public async Task Download_CrashesAWorkerThatRestarts_StopsAtMaxAttempts(TargetKind kind, int seconds)
     {
         await using var d = await _desk.StartAsync(1);
@@ -81,7 +81,7 @@ public sealed class CrashLoopTests : TargetTests
 
     [Theory]
     [Tier(Tier.CI)]
-    [InlineData(false, 601, true)]
+    [InlineData(false, 241, true)]
     [InlineData(true, 601, false)]
     [InlineData(true, 3601, true)]
     public async Task Subscription_WorkerCrashesOccasionally_GoesOn(bool isQuiet, int seconds, bool lives)
@@ -107,6 +107,24 @@ public sealed class CrashLoopTests : TargetTests
 
         Task CloseAsync() =>
             Task.WhenAll(d.Front.Transport.Connections.Select(static c => c.CloseAsync(0, CancellationToken.None).AsTask()));
+    }
+
+    [Fact]
+    [Tier(Tier.CI)]
+    public async Task Stream_WorkersAreOnlyPaused_GoesOn()
+    {
+        await using var d = await _desk.StartAsync(6);
+        var call = Watch(d, TargetKind.Names, isQuiet: false);
+
+        await DisturbAsync(d, call, times: 12, seconds: 40, async worker =>
+        {
+            await d.Cluster.PauseAsync(worker.Name);
+            await d.AdvanceAsync(4);
+            await d.Cluster.ResumeAsync(worker.Name);
+        });
+
+        Assert.False(call.IsCompleted, $"{call.Exception}");
+        Assert.InRange(_desk.Starts.Distinct().Count(), 4, 6);
     }
 
     private static Task<int> Watch(Deployment d, TargetKind kind, bool isQuiet)

@@ -298,7 +298,7 @@ internal sealed class AttemptLoop(ClientCall call)
             _losses?.Clear();
         }
 
-        if (hasProgressed || wasSteady || (hasRun && fault.IsServerStopping))
+        if (hasProgressed || wasSteady || (hasRun && fault.Loss is { IsOrderly: true }))
         {
             _failover = null;
         }

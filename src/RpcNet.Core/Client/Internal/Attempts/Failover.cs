@@ -161,12 +161,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // A server that can never take the call must not end its wait for others.
         var isPassedBy = attempt.Fault is { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.ResourceExhausted };
         var hasOtherServer = ExpectsOtherServer(now) || (isPassedBy && With(Standing.Lost, Standing.Busy, Standing.Connecting).Count > 0);
-        if (LostServers.IsLoss(attempt.Fault))
-        {
-            Losses.Add(attempt.Fault);
-        }
-
-        var isFree = attempt.Fault.IsServerStopping && call.MaxAttempts > 1;
+        Losses.Add(attempt.Fault);
+        var isFree = attempt.Fault.Loss is { IsOrderly: true } && call.MaxAttempts > 1;
         var hasAttemptsLeft = (HasAttemptsLeft || isFree) && Losses.Count < call.MaxAttempts;
         var state = new RetryState(call.Method.Idempotent, isCommitted, hasAttemptsLeft, hasOtherServer);
         return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
@@ -199,7 +195,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             _lostAt = now.Time;
         }
 
-        if (decision.Cost != RetryCost.None && !fault.IsServerStopping)
+        if (decision.Cost != RetryCost.None && fault.Loss is not { IsOrderly: true })
         {
             _attempts++;
         }

@@ -7,40 +7,35 @@ namespace RpcNet.Client.Internal;
 /// <remarks>It has no clock or lock.</remarks>
 internal sealed class LostServers
 {
-    /// <summary>After as long a run, Kubernetes forgets the crashes of a container.</summary>
-    private static readonly TimeSpan SteadyRun = TimeSpan.FromMinutes(10);
+    /// <summary>Below the 5 minutes after which proxies such as Cloud Run's end a connection. That looks like a crash.</summary>
+    private static readonly TimeSpan SteadyRun = TimeSpan.FromMinutes(4);
 
     /// <summary>Without a new item, a quiet subscription looks like a job that repeats its work up to the crash.</summary>
     private static readonly TimeSpan SteadyQuietRun = TimeSpan.FromHours(1);
 
-    private readonly HashSet<long> _named = [];
-    private int _unnamed;
+    private readonly List<ServerLoss> _losses = [];
 
-    public int Count => _named.Count + _unnamed;
+    /// <summary>The count at the latest loss.</summary>
+    public int Count => _losses.Count;
 
     /// <summary>Whether an attempt of a stream has lasted so long that the call's earlier failures no longer count.</summary>
     public static bool IsSteady(TimeSpan run, bool hadItems) => run >= (hadItems ? SteadyRun : SteadyQuietRun);
 
-    /// <summary>Whether an attempt has lost a server that hadn't announced its stop.</summary>
-    public static bool IsLoss(RpcFaultException fault) =>
-        fault is { Origin: FaultOrigin.Connection, MayHaveExecuted: true, IsServerStopping: false };
-
-    /// <summary>A process counts once. If it's lost again, only its connection had broken.</summary>
+    /// <summary>Takes in a failed attempt.</summary>
     public void Add(RpcFaultException fault)
     {
-        if (fault.ServerProcess == 0)
+        if (fault is not { MayHaveExecuted: true, Loss: { } loss })
         {
-            _unnamed++;
+            return;
         }
-        else
+
+        // A process that has run the call again had only lost its connection.
+        _losses.RemoveAll(earlier => (earlier.Process != 0 && earlier.Process == loss.Process) || earlier.HasAnswered());
+        if (!loss.IsOrderly)
         {
-            _named.Add(fault.ServerProcess);
+            _losses.Add(loss);
         }
     }
 
-    public void Clear()
-    {
-        _named.Clear();
-        _unnamed = 0;
-    }
+    public void Clear() => _losses.Clear();
 }

@@ -12,6 +12,7 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
 {
     private volatile string? _goAway;
     private volatile bool _lost;
+    private volatile bool _hasAnswered;
     private RpcFaultException? _failure;
     private bool _hasTimedOut;
 
@@ -37,7 +38,12 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
     /// <summary>The number that the server's SETTINGS have for its process; 0 for none.</summary>
     public long ServerProcess { get; set; }
 
-    public void GoAway(string reason) => _goAway = reason;
+    public void GoAway(string reason)
+    {
+        // A connection that closes because it's idle can no longer show that its server is alive.
+        _hasAnswered |= IsReady && reason == Faults.Idle;
+        _goAway = reason;
+    }
 
     /// <summary>Records the end of the connection. Returns false if it has already ended.</summary>
     public bool TryFail(RpcFaultException failure) => Interlocked.CompareExchange(ref _failure, failure, null) is null;
@@ -73,8 +79,7 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
         {
             MayHaveExecuted = mayHaveExecuted,
             Origin = FaultOrigin.Connection,
-            IsServerStopping = _goAway == Faults.ShuttingDown || IsEndOfDrain(error) || IsEndOfDrain(Failure?.InnerException),
-            ServerProcess = ServerProcess,
+            Loss = new ServerLoss(ServerProcess, IsStopping(error), () => _hasAnswered || IsReady),
         };
 
     public string DescribeLoss(Exception? error) => error switch
@@ -84,6 +89,9 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
         null => $"The connection to {server} was lost.",
         _ => $"The connection to {server} failed: {error.Message}",
     };
+
+    private bool IsStopping(Exception? error) =>
+        _goAway == Faults.ShuttingDown || IsEndOfDrain(error) || IsEndOfDrain(Failure?.InnerException);
 
     /// <summary>The stop of a member that relays the connection is an inner exception.</summary>
     private static bool IsEndOfDrain(Exception? error) =>
