@@ -27,13 +27,17 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
     public bool CanRepeat => _start is not null;
 
+    /// <summary>What the stream is known to keep in memory.</summary>
+    public long BytesInMemory => Unwrap(stream) is MemoryStream ? _length ?? 0 : 0;
+
     public async IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         RpcStreamChunk? chunk = null;
         try
         {
-            if (Interlocked.Exchange(ref _lastEnumeration, ended.Task) is { } earlier)
+            var earlier = Interlocked.Exchange(ref _lastEnumeration, ended.Task);
+            if (earlier is not null)
             {
                 await RewindAsync(earlier, cancellationToken).ConfigureAwait(false);
             }
@@ -42,9 +46,11 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
             Measure();
             yield return new RpcStreamChunk(default) { Source = this };
             var buffer = BufferPool.Rent(ChunkBytes);
+            long sent = 0;
             while (await ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var length)
             {
                 _unsent -= length;
+                sent += length;
                 yield return chunk = new RpcStreamChunk(buffer.AsMemory(0, length));
                 chunk.Release();
                 cancellationToken.ThrowIfCancellationRequested();
@@ -52,6 +58,10 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
             // After a failure the buffer isn't reused, because a cancelled read might still write to it.
             BufferPool.Return(buffer);
+            if (earlier is not null && sent < _length)
+            {
+                throw CreateRewindFault(cause: null);
+            }
         }
         finally
         {
@@ -88,6 +98,12 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
     private static Stream Unwrap(Stream stream) => stream is RpcFile file ? Unwrap(file.Content) : stream;
 
+    private static RpcFaultException CreateRewindFault(Exception? cause) =>
+        new(RpcStatusCode.Unavailable, "The call had to be sent again, but its Stream didn't seek back.", innerException: cause)
+        {
+            Origin = FaultOrigin.Local,
+        };
+
     private ValueTask<int> ReadAsync(byte[] buffer, CancellationToken cancellationToken) =>
         _unsent == 0 ? new(0) : stream.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, _unsent)), cancellationToken);
 
@@ -101,7 +117,14 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
         // A read that has ignored its cancellation would move the position again.
         await earlier.ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        stream.Position = start;
+        try
+        {
+            stream.Position = start;
+        }
+        catch (Exception e) when (e is NotSupportedException or NotImplementedException)
+        {
+            throw CreateRewindFault(e);
+        }
     }
 
     private void Measure()
@@ -112,9 +135,9 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
         }
 
         _isMeasured = true;
+        _length = (stream as RpcFile)?.Remaining;
         if (!stream.CanSeek)
         {
-            _length = (stream as RpcFile)?.Remaining;
             return;
         }
 

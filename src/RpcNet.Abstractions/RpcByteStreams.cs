@@ -14,7 +14,7 @@ public static class RpcByteStreams
     /// <exception cref="ArgumentException">The stream can't be read.</exception>
     public static IAsyncEnumerable<RpcStreamChunk> SendArgument(Stream? stream, string parameter) => stream switch
     {
-        null => AsyncEnumerable.Empty<RpcStreamChunk>(),
+        null => new DescribedChunks(AsyncEnumerable.Empty<RpcStreamChunk>(), info: null) { CanRepeat = true },
         { CanRead: false } => throw new ArgumentException("The stream is closed, or isn't open for reading.", parameter),
         _ => new ChunkSource(stream),
     };

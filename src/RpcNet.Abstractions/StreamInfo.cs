@@ -16,7 +16,11 @@ internal sealed record StreamInfo(long? Length, string? Name, string? ContentTyp
 
 /// <summary>The part of a <see cref="Stream"/> result that an HTTP caller wants. Only a stream that can seek follows it.</summary>
 /// <param name="Count">Null for the rest.</param>
-internal sealed record StreamRange(long Skip, long? Count);
+internal sealed record StreamRange(long Skip, long? Count)
+{
+    /// <summary>Whether the call fails if it resumes with another <see cref="StreamInfo.Version"/>. It isn't sent.</summary>
+    public bool NeedsOneVersion { get; init; }
+}
 
 /// <summary>The input of a call, if it may be the chunks of a <see cref="Stream"/>.</summary>
 internal interface IStreamInput
@@ -28,13 +32,13 @@ internal interface IStreamInput
     bool CanRepeat { get; }
 }
 
-/// <summary>Chunks that can be read once, and what their sender has said about them.</summary>
-internal sealed class DescribedChunks(IAsyncEnumerable<RpcStreamChunk> chunks, StreamInfo info)
+/// <summary>Chunks, and what their sender has said about them.</summary>
+internal sealed class DescribedChunks(IAsyncEnumerable<RpcStreamChunk> chunks, StreamInfo? info)
     : IAsyncEnumerable<RpcStreamChunk>, IStreamInput
 {
-    public StreamInfo Info => info;
+    public StreamInfo? Info => info;
 
-    public bool CanRepeat => false;
+    public bool CanRepeat { get; init; }
 
     public IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
         chunks.GetAsyncEnumerator(cancellationToken);

@@ -22,11 +22,12 @@ internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] argumen
     };
 
     /// <summary>Whether the arguments are invalid as they have arrived. A filter may still change them.</summary>
-    public async ValueTask<bool> WouldRefuseAsync(RpcCallContext context, IServiceProvider? services)
+    /// <param name="hasFilters">Filters may have to prepare the call's services, so a rule that needs one then decides nothing.</param>
+    public async ValueTask<bool> WouldRefuseAsync(RpcCallContext context, bool hasFilters)
     {
         try
         {
-            var run = new ValidationRun(catalog, services, context.CancellationToken);
+            var run = new ValidationRun(catalog, hasFilters ? new NoServicesYet() : context.Services, context.CancellationToken);
             return await ValidateAsync(run, context.Request).ConfigureAwait(false) is not null;
         }
         catch (Exception e) when (!e.IsOutOfMemory())
@@ -76,5 +77,10 @@ internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] argumen
         }
 
         return run.CreateFault(mayHaveExecuted: false);
+    }
+
+    private sealed class NoServicesYet : IServiceProvider
+    {
+        public object GetService(Type serviceType) => throw new InvalidOperationException("The call's filters haven't run yet.");
     }
 }

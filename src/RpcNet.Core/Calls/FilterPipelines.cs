@@ -3,6 +3,8 @@ namespace RpcNet;
 /// <summary>Combines filters into one delegate.</summary>
 internal sealed class FilterPipelines(IReadOnlyList<IRpcFilter> filters)
 {
+    public bool IsEmpty => filters.Count == 0;
+
     public RpcFilterDelegate Compose(RpcFilterDelegate terminal)
     {
         var next = terminal;

@@ -54,8 +54,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             Slots = new SlotGate(Gate, callers, _time, _logger);
         }
 
-        var admission = new CallAdmission(Memory, Slots, options.CreateScope, _time, _logger);
-        Dispatcher = new Dispatcher(options, admission, _time, _logger);
+        Dispatcher = new Dispatcher(options, new CallAdmission(Memory, Slots, _time, _logger), _time, _logger);
         LocalDoor = new LocalDoor(Dispatcher, Gate, Memory);
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         Methods = new MethodFinder(services, options.Serializers, _time, _logger);

@@ -7,14 +7,19 @@ using RpcNet.Hosting.Tests.Calls.Support;
 
 namespace RpcNet.Hosting.Tests.Calls.Deployments;
 
-public sealed record Order([property: Range(1, 600)] int Seconds, [property: KnownFont] string Font = "serif", byte[]? Logo = null);
+public sealed record Order(
+    [property: Range(1, 600)] int Seconds, [property: KnownFont] string? Face = null, byte[]? Logo = null, int Copies = 2, string Font = "")
+    : IValidatableObject
+{
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) => Copies % 2 == 0 ? [] : [new("It's odd.")];
+}
 
 /// <summary>A rule that needs a service.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class KnownFontAttribute : ValidationAttribute
 {
     protected override ValidationResult? IsValid(object? value, ValidationContext validationContext) =>
-        validationContext.GetRequiredService<Desk>().Fonts.Contains(value) ? null : new ValidationResult("It's unknown.");
+        value is null || validationContext.GetRequiredService<Desk>().Fonts.Contains(value) ? null : new ValidationResult("It's unknown.");
 }
 
 [RpcService("tests.calls.Papers")]
@@ -98,7 +103,7 @@ internal sealed class Papers(Desk desk, Replica replica, TimeProvider time) : IP
     public async Task<Stream> PrintAsync(Order order, CancellationToken cancellationToken)
     {
         await StampAsync(order, cancellationToken);
-        return ScriptedStream.Stalling(100_000);
+        return order.Logo is [var mebibytes] ? new MemoryStream(new byte[mebibytes << 20]) : ScriptedStream.Stalling(100_000);
     }
 
     [RpcConcurrencyLimit(1)]

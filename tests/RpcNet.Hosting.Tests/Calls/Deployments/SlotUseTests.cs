@@ -50,7 +50,7 @@ public sealed class SlotUseTests : TargetTests
         {
             valid.Add(d.Cluster.RunAsync(() => client.StampAsync(order)));
             await d.AdvanceAsync(0.5);
-            Order[] invalid = [new(0), new(1, "gothic"), new(0, Logo: large), new(1, Font: null!)];
+            Order[] invalid = [new(0), new(1, Copies: 3), new(0, Logo: large), new(1, Font: null!)];
             var calls = invalid.Select(o => d.Cluster.RunAsync(() => client.StampAsync(o))).ToList();
             await d.AdvanceAsync(0.5);
             Assert.All(calls, static call => Assert.True(
@@ -61,6 +61,39 @@ public sealed class SlotUseTests : TargetTests
         Assert.All(valid, static call => Assert.True(call.IsCompletedSuccessfully));
         Assert.Equal(3, _desk.Starts.Count);
         Assert.Equal(3 + 9, seen.Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rule_ThatNeedsAService_RunsEarlyOnlyWithoutFilters(bool hasFilter)
+    {
+        await using var d = await _desk.StartAsync(
+            1, rpc => _ = hasFilter ? rpc.AddValidation().AddFilter(static (call, next) => next(call)) : rpc.AddValidation());
+        var client = d.Channel(TargetKind.Cluster).CreateClient<IPapers>();
+        _ = d.Cluster.RunAsync(() => client.StampAsync(new Order(20)));
+        await d.AdvanceAsync(0.5);
+
+        var call = d.Cluster.RunAsync(() => client.StampAsync(new Order(1, "gothic")));
+        await d.AdvanceAsync(0.5);
+
+        Assert.NotEqual(hasFilter, call.IsCompleted);
+        Assert.Equal(RpcStatusCode.InvalidArgument, (await d.FaultAsync(() => call)).Status);
+    }
+
+    [Fact]
+    public async Task StreamResult_InMemory_CountsAgainstTheBudgetInsteadOfItsSlot()
+    {
+        await using var d = await _desk.StartAsync(1);
+        var client = d.Channel(TargetKind.Cluster).CreateClient<IPapers>();
+        var budget = d.Workers[0].Get<RpcNet.Server.RpcServer>().Options.Memory;
+
+        var result = await d.RunAsync(() => client.PrintAsync(new Order(1, Logo: [40])));
+        Assert.InRange(budget.Used, 40 << 20, 80 << 20);
+
+        result.Dispose();
+        await d.AdvanceAsync(1);
+        Assert.InRange(budget.Used, 0, 10 << 20);
     }
 
     [Fact]

@@ -91,6 +91,21 @@ public sealed class UploadFailoverTests : TargetTests
         AssertWhole(await d.FinishAsync(put));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Upload_WhoseStreamOnlyClaimsToSeek_Fails(bool throws)
+    {
+        await using var d = await _desk.StartAsync(2);
+        _desk.OnUpload = _ => _desk.Starts.Count == 1 ? throw new RpcFaultException(RpcStatusCode.Unavailable, "once") : Task.CompletedTask;
+        var client = d.Channel(TargetKind.Cluster).CreateClient<IPapers>();
+
+        var fault = await d.FaultAsync(() => client.PutAsync(new FalseSeeker(_bytes, throws)));
+
+        Assert.Equal((RpcStatusCode.Unavailable, true), (fault.Status, fault.MayHaveExecuted));
+        Assert.Contains("didn't seek back", fault.Message);
+    }
+
     private void AssertWhole(byte[] received) => Assert.True(_bytes.AsSpan(Start).SequenceEqual(received));
 
     /// <summary>Starts an upload whose first handler stops reading.</summary>
@@ -101,6 +116,11 @@ public sealed class UploadFailoverTests : TargetTests
         await d.AdvanceAsync(0.5);
         _desk.OnUpload = static _ => Task.CompletedTask;
         return call;
+    }
+
+    private sealed class FalseSeeker(byte[] bytes, bool throws) : MemoryStream(bytes)
+    {
+        public override long Position { get; set => field = throws ? throw new NotSupportedException() : value; }
     }
 
     /// <summary>Its second read takes 5 s, and its later reads 0.2 s.</summary>

@@ -135,6 +135,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         : IAsyncDisposable
     {
         private Attempt _attempt;
+        private long? _version;
 
         public IAsyncEnumerator<AttemptResult<TOutput>>? Items { get; private set; }
 
@@ -201,9 +202,30 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 return AttemptResult<bool>.Of(ticket);
             }
 
+            if (hasItem && Items.Current.Value is RpcStreamChunk first && call.Options is { Range.NeedsOneVersion: true })
+            {
+                KeepVersion(first.Info?.Version);
+            }
+
             // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
             var isEmptyStart = hasItem && Server is not null && Items.Current.Value is RpcStreamChunk { Bytes.IsEmpty: true };
             return new(isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem);
+        }
+
+        /// <summary>A download has told its caller which version it gets.</summary>
+        private void KeepVersion(long? version)
+        {
+            if (Server is null)
+            {
+                _version = version;
+            }
+            else if (_version is not null && version is not null && version != _version)
+            {
+                throw new RpcFaultException(RpcStatusCode.Aborted, "The next server has another version of the file.")
+                {
+                    Origin = FaultOrigin.Local,
+                };
+            }
         }
     }
 }

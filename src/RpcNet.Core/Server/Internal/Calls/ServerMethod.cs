@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using RpcNet.ArgumentValidation;
 using RpcNet.Descriptions.Internal;
 using RpcNet.Framing;
@@ -29,6 +28,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     /// <summary>Runs the filters, then the handler. Composed once, not for each call.</summary>
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
+
+    public bool HasFilters { get; private set; }
 
     /// <summary>Refuses callers that may not call the method; null without such a rule.</summary>
     public CallGuard? Guard { get; private set; }
@@ -63,6 +64,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
         }
 
         Guard = guard;
+        HasFilters = !pipelines.IsEmpty;
         var filters = pipelines.Compose(Validator?.Guard(EnterHandlerAsync) ?? EnterHandlerAsync);
         Pipeline = Compose(AroundFilters?.Invoke(filters) ?? filters);
     }
@@ -96,28 +98,10 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     {
         if (typeof(T) == typeof(RpcStreamChunk))
         {
-            items = (IAsyncEnumerable<T>)SendBytesAsync(context.Call, (IAsyncEnumerable<RpcStreamChunk>)items);
+            items = (IAsyncEnumerable<T>)StreamResult.SendAsync(context.Call, (IAsyncEnumerable<RpcStreamChunk>)items);
         }
 
         return context.Call.WriteItemsAsync(context, items, NullMemberLog?.Watch(context.Call, marshaller) ?? marshaller);
-    }
-
-    /// <summary>The first chunk of a Stream says that the handler has returned. Its slot doesn't wait for a slow reader.</summary>
-    private static async IAsyncEnumerable<RpcStreamChunk> SendBytesAsync(
-        IncomingCall call, IAsyncEnumerable<RpcStreamChunk> chunks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var isFirst = true;
-        await foreach (var chunk in chunks.WithCancellation(cancellationToken).ConfigureAwait(false))
-        {
-            if (isFirst)
-            {
-                isFirst = false;
-                call.Admission.Owner!.FreeSlot(call, fault: null);
-                chunk.Info = call.Range is { } range ? chunk.Source?.Select(range) : chunk.Source?.Info;
-            }
-
-            yield return chunk;
-        }
     }
 
     /// <summary>A client keeps its input until here, so it can send the call again if a filter refuses it.</summary>

@@ -17,9 +17,7 @@ namespace RpcNet.Server.Internal;
 /// All members can be called concurrently, for different calls.
 /// </remarks>
 /// <param name="slots">Null if no method can have a stated limit.</param>
-/// <param name="createScope">Null without a container.</param>
-internal sealed class CallAdmission(
-    MemoryGate memory, SlotGate? slots, Func<IRpcServiceScope>? createScope, TimeProvider time, ILogger logger) : ISlotOwner
+internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProvider time, ILogger logger) : ISlotOwner
 {
     private readonly ServerWaits _waits = new(time, logger);
 
@@ -218,7 +216,8 @@ internal sealed class CallAdmission(
     /// <summary>An invalid call goes on without a slot. Its filters then see it as usual, and its validation fails after them.</summary>
     private async ValueTask<RpcFaultException?> EnterQueueIfValidAsync(SlotQueue queue, IncomingCall call)
     {
-        var mayBeInvalid = call.Admission.LacksArguments || await IsInvalidAsync(call).ConfigureAwait(false);
+        var mayBeInvalid = call.Admission.LacksArguments
+            || await call.Method.Validator!.WouldRefuseAsync(call.Context!, call.Method.HasFilters).ConfigureAwait(false);
         if (!mayBeInvalid)
         {
             return await EnterQueueAsync(queue, call).ConfigureAwait(false);
@@ -231,23 +230,6 @@ internal sealed class CallAdmission(
 
         call.Admission.HasPassedQueue = true;
         return null;
-    }
-
-    /// <summary>The rules get a scope of their own. The call's services must not be created before its filters have run.</summary>
-    private async ValueTask<bool> IsInvalidAsync(IncomingCall call)
-    {
-        var scope = createScope?.Invoke();
-        try
-        {
-            return await call.Method.Validator!.WouldRefuseAsync(call.Context!, scope?.Services).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (scope is not null)
-            {
-                await scope.DisposeAsync().ConfigureAwait(false);
-            }
-        }
     }
 
     private async ValueTask<RpcFaultException?> EnterMeasuredLimitAsync(OverloadGate gate, IncomingCall call)

@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using RpcNet.Queues;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>What a server does when a handler has returned a Stream, which the first chunk tells.</summary>
+internal static class StreamResult
+{
+    public static async IAsyncEnumerable<RpcStreamChunk> SendAsync(
+        IncomingCall call, IAsyncEnumerable<RpcStreamChunk> chunks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var isFirst = true;
+        await foreach (var chunk in chunks.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            if (isFirst)
+            {
+                isFirst = false;
+                FreeSlot(call, chunk.Source);
+                chunk.Info = Describe(call, chunk.Source);
+            }
+
+            yield return chunk;
+        }
+    }
+
+    /// <summary>A slot doesn't wait for a slow reader. The memory budget takes over what it has limited.</summary>
+    private static void FreeSlot(IncomingCall call, ChunkSource? source)
+    {
+        if (call.Admission.Grant is not null)
+        {
+            call.Memory.Add(source?.BytesInMemory ?? 0);
+        }
+
+        call.Admission.Owner!.FreeSlot(call, fault: null);
+    }
+
+    private static StreamInfo? Describe(IncomingCall call, ChunkSource? source)
+    {
+        if (call.Range is not { } range)
+        {
+            return source?.Info;
+        }
+
+        // Copies of one file can differ in their modification times, so the handler's own word comes first.
+        var info = source?.Select(range);
+        var metadata = call.Context!.ResponseMetadataOrNull;
+        var stated = metadata?["etag"] ?? metadata?["last-modified"];
+        return info is not null && stated is not null ? info with { Version = SlotSettings.HashOf(stated) } : info;
+    }
+}
