@@ -68,34 +68,17 @@ public static partial class RpcServiceEndpointExtensions
         var openApi = new OpenApiBridge(contract.ServiceName, logger);
         foreach (var model in binder.Methods)
         {
-            Map(model, HttpMethods.Post);
-            if (model.AnswersGet)
-            {
-                var get = model with { IsGet = true };
-                Map(get, HttpMethods.Get);
-                if (model.Response == ResponseKind.Bytes)
-                {
-                    Map(get, HttpMethods.Head).ExcludeFromDescription();
-                }
-            }
-        }
-
-        return group;
-
-        IEndpointConventionBuilder Map(HttpMethodModel model, string verb)
-        {
             RequestDelegate handle = new MethodEndpoint(model, backend, services.GetClock(), logger).HandleAsync;
-            var path = model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal);
+            var pattern = RoutePatternFactory.Parse("/" + model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal));
 
             // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
-            var endpoint = group.Map(RoutePatternFactory.Parse("/" + path), handle)
-                .WithMetadata(new HttpMethodMetadata([verb]), model.Method, handle.Method)
-                .WithDisplayName($"RPC: {model.Method}");
+            var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata(model.Verbs), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
             endpoint.DisableCookieRedirect()
                 .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
             openApi.Describe(endpoint, model);
-            return endpoint;
         }
+
+        return group;
     }
 
     [LoggerMessage(6003, LogLevel.Warning, "{Method} isn't available over HTTP, because {Reason}")]

@@ -74,7 +74,8 @@ internal sealed partial class OpenApiBridge(string service, ILogger logger)
     private static void Transform(OpenApiOperation operation, OpenApiOperationTransformerContext context, HttpMethodModel model)
     {
         var document = context.Document!;
-        var (written, schemas) = SchemasByDocument.GetOrCreateValue(document).WriteOperation(model);
+        var verb = context.Description.HttpMethod;
+        var (written, schemas) = SchemasByDocument.GetOrCreateValue(document).WriteOperation(model with { IsGet = verb != "POST" });
         var own = OpenApiModelFactory.Parse<OpenApiOperation>(written.ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!;
         foreach (var (name, schema) in schemas)
         {
@@ -82,7 +83,7 @@ internal sealed partial class OpenApiBridge(string service, ILogger logger)
         }
 
         // What the application has said about the endpoint stays.
-        operation.OperationId ??= MakeUnique(own.OperationId!, document);
+        operation.OperationId ??= MakeUnique(verb == "POST" ? own.OperationId! : $"{own.OperationId}.{verb}", document);
         operation.Summary ??= own.Summary;
         operation.Description ??= own.Description;
         operation.Deprecated |= own.Deprecated;

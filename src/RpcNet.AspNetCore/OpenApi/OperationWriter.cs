@@ -17,8 +17,7 @@ internal sealed class OperationWriter(HttpMethodModel model, SchemaSet schemas)
 
     public JsonObject Write()
     {
-        var id = $"{model.Method.ServiceName}.{model.Method.Name}{(model.IsGet ? ".Get" : "")}";
-        var operation = new JsonObject { ["operationId"] = id, ["responses"] = DescribeResponses() };
+        var operation = new JsonObject { ["operationId"] = $"{model.Method.ServiceName}.{model.Method.Name}", ["responses"] = DescribeResponses() };
         foreach (var (name, tag) in new[] { ("summary", "summary"), ("description", "remarks") })
         {
             if (XmlComments.Read(model.Declaration, tag) is { } text)

@@ -54,7 +54,8 @@ internal sealed class Download
     /// <summary>The JSON of the argument with [RpcResume]; null if the request has its own.</summary>
     public string? ResumeArgument => _hasOffset ? _start.ToString(CultureInfo.InvariantCulture) : null;
 
-    public StreamRange Range => new(_hasOffset ? 0 : _start, _count);
+    public StreamRange Range =>
+        new(_hasOffset ? 0 : _start, _count) { NeedsOneVersion = !HttpMethods.IsPost(_http.Request.Method) };
 
     /// <summary>Whether the response needs no more chunks of this call.</summary>
     public bool HasEnough => _needsAnotherCall || (_endsEarly && _missing == 0);

@@ -34,14 +34,22 @@ internal static class FileHeaders
                 head.Request.Headers[name] = http.Request.Headers[name];
             }
 
-            if (file?.Version is { } version && stated.LastModified is null)
+            tag ??= FindTag(http.Response, file);
+
+            // Without a version to compare, ASP.NET Core would send the range all the same.
+            var condition = http.Request.GetTypedHeaders().IfRange;
+            var isComparable = condition?.EntityTag is null ? condition is not null && stated.LastModified is not null : tag is not null;
+            if (http.Request.Headers.IfRange.Count > 0 && !isComparable)
             {
-                tag ??= new EntityTagHeaderValue($"\"{version:x}\"");
+                head.Request.Headers.Remove(HeaderNames.Range);
             }
         }
 
         var type = FindType(file?.ContentType);
-        var result = TypedResults.Stream(new SizedStream(length), type, file?.Name, stated.LastModified, tag, hasRanges);
+
+        // A file with an empty name must not be shown either.
+        var fileName = file?.Name is "" ? "download" : file?.Name;
+        var result = TypedResults.Stream(new SizedStream(length), type, fileName, stated.LastModified, tag, hasRanges);
         await result.ExecuteAsync(head).ConfigureAwait(false);
         return head.Response;
     }
@@ -62,6 +70,17 @@ internal static class FileHeaders
         }
 
         return disposition.ToString();
+    }
+
+    /// <summary>Returns the tag of a response whose metadata has no valid one. A handler's tag often just lacks its quotes.</summary>
+    private static EntityTagHeaderValue? FindTag(HttpResponse response, StreamInfo? file)
+    {
+        if (response.Headers.ETag.Count > 0)
+        {
+            return new EntityTagHeaderValue($"\"{Uri.EscapeDataString(response.Headers.ETag.ToString())}\"");
+        }
+
+        return file?.Version is { } version ? new EntityTagHeaderValue($"\"{version:x}\"") : null;
     }
 
     /// <summary>A type that an application has stored for an upload can be any text.</summary>

@@ -18,6 +18,8 @@ internal sealed class HttpExchange(
 
     public HttpContext Http => http;
 
+    public HttpMethodModel Model => model;
+
     public RequestLimits Limits => limits;
 
     public RequestMemory Memory => memory;
@@ -31,7 +33,7 @@ internal sealed class HttpExchange(
 
     /// <summary>Null unless a browser may read the response as an EventSource.</summary>
     public EventIds? EventIds =>
-        model is { IsGet: true, Response: ResponseKind.Events } ? field ??= new(http.Request, model, Request) : null;
+        model is { IsGet: true, Response: ResponseKind.Events } ? field ??= new(http.Request, model, Request, limits) : null;
 
     /// <summary>The authentication schemes that a local method asks for; none for the default.</summary>
     public IReadOnlyList<string> Schemes { get; set; } = [];

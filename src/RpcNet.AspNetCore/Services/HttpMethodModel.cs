@@ -28,10 +28,15 @@ internal enum ResponseKind
 internal sealed record HttpMethodModel(
     RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync)
 {
-    /// <summary>Whether the method only reads. A GET request has no body for a Stream.</summary>
-    public bool AnswersGet => !TakesBytes && Declaration.GetCustomAttribute<RpcMethodAttribute>() is { ReadOnly: true };
+    /// <summary>Only a method that just reads answers GET, which has no body for a Stream.</summary>
+    public string[] Verbs => (Declaration.GetCustomAttribute<RpcMethodAttribute>(), TakesBytes, Response) switch
+    {
+        ({ ReadOnly: true }, false, ResponseKind.Bytes) => ["POST", "GET", "HEAD"],
+        ({ ReadOnly: true }, false, _) => ["POST", "GET"],
+        _ => ["POST"],
+    };
 
-    /// <summary>Whether the requests are GET or HEAD, with their arguments in the query. A method that only reads has two models.</summary>
+    /// <summary>Whether this is the model of GET and HEAD requests, which have their arguments in the query.</summary>
     public bool IsGet { get; init; }
 
     /// <summary>Null if the method can't resume.</summary>

@@ -13,6 +13,7 @@ namespace RpcNet.AspNetCore.Services;
 internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backend, TimeProvider time, ILogger logger)
 {
     private readonly ProblemLog _log = new(logger, time);
+    private readonly HttpMethodModel? _get = model.Verbs.Length > 1 ? model with { IsGet = true } : null;
     private MethodMemory? _methodMemory;
 
     /// <exception cref="OperationCanceledException">
@@ -23,7 +24,8 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         _methodMemory ??= backend.GetMemory(model.Method);
         using var counted = backend.Doors.Count(model.Method);
         using var memory = new RequestMemory(backend.Limits.Memory, http.Connection.RemoteIpAddress, http.Connection.Id, _methodMemory);
-        using var exchange = new HttpExchange(http, model, backend.Limits, memory, time, backend.Doors.Stopped);
+        var isGet = HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method);
+        using var exchange = new HttpExchange(http, isGet ? _get ?? model : model, backend.Limits, memory, time, backend.Doors.Stopped);
         try
         {
             await RespondAsync(exchange).ConfigureAwait(false);
@@ -69,7 +71,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         try
         {
             await backend.Doors.CatchUpAsync(http.RequestAborted).ConfigureAwait(false);
-            if (!model.IsGet)
+            if (!exchange.Model.IsGet)
             {
                 await RequestHeaderRules.CheckAsync(http, model.TakesBytes, backend.Limits).ConfigureAwait(false);
             }
@@ -83,7 +85,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
             RpcFaultException? fault;
             do
             {
-                fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
+                fault = await backend.CallAsync(exchange, exchange.Model).ConfigureAwait(false);
             }
             while (fault is null && exchange.Download?.TryRestart() == true);
 

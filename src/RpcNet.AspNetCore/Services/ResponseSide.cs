@@ -116,6 +116,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
                 await writing.ConfigureAwait(false);
                 if (Download is { HasEnough: true })
                 {
+                    // Only the end of the call would tell whether strangers may get this answer.
+                    KeepOutOfCache();
                     return;
                 }
             }
@@ -316,7 +318,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             _unsent.Write("data: "u8);
             model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
             _unsent.Write("\n"u8);
-            EventIds?.Write(payload.WrittenMemory, _unsent);
+            EventIds?.Write(payload.WrittenMemory, marshaller, _unsent);
             _unsent.Write("\n"u8);
         }
         catch

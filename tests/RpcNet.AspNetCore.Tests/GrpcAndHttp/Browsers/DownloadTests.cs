@@ -103,6 +103,41 @@ public sealed class DownloadTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("etag", "abc", "\"abc\"", HttpStatusCode.PartialContent)]
+    [InlineData("etag", "abc", "abc", HttpStatusCode.OK)]
+    [InlineData("etag", "abc", "Fri, 02 Jan 2026 03:04:05 GMT", HttpStatusCode.OK)]
+    [InlineData("x-none", "", "\"abc\"", HttpStatusCode.OK)]
+    public async Task IfRange_ThatCannotBeChecked_GetsTheWholeFile(string key, string value, string condition, HttpStatusCode status)
+    {
+        _stacks.Metadata = new RpcMetadata { { key, value } };
+        _stacks.Open = () => new RpcFile(new MemoryStream(_bytes), name: "");
+        using var response = await SendAsync(
+            Sites[1], HttpMethod.Get, "/doors.v1.Archive/Open", "Range: bytes=9-", $"If-Range: {condition}");
+
+        Assert.Equal((status, key == "etag" ? "\"abc\"" : null), (response.StatusCode, Header(response, "ETag")));
+        Assert.Equal("attachment", response.Content.Headers.ContentDisposition!.DispositionType);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Download_ThatResumes_NeverJoinsTwoVersions(bool changes)
+    {
+        _stacks.Open = () =>
+        {
+            var isFirst = _stacks.Opened.Count == 1;
+            File.SetLastWriteTimeUtc(_path, Modified.UtcDateTime.AddSeconds(changes && !isFirst ? 1 : 0));
+            return isFirst ? new Breaking(_path) : File.OpenRead(_path);
+        };
+
+        var download = Sites[1].Http.GetByteArrayAsync("/doors.v1.Archive/OpenAt", Token);
+
+        Assert.Equal(changes, await Record.ExceptionAsync(async () => Assert.Equal(_bytes, await download)) is HttpRequestException);
+        Assert.Equal(!changes, download.IsCompletedSuccessfully);
+        Assert.Equal(2, _stacks.Opened.Count);
+    }
+
     [Fact]
     public async Task Range_ThatCannotApply_GetsTheWholeStream()
     {
@@ -207,6 +242,12 @@ public sealed class DownloadTests : IAsyncLifetime
 
             return count;
         }
+    }
+
+    private sealed class Breaking(string path) : FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            Position > 0 ? throw new RpcFaultException(RpcStatusCode.Unavailable, "gone") : base.ReadAsync(buffer, cancellationToken);
     }
 
     private sealed class Growing(string path) : FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)

@@ -9,6 +9,14 @@ namespace AspNetCore.Tests.GrpcAndHttp.Browsers;
 
 public sealed record Page(int Number, string Text);
 
+public sealed record Mark
+{
+    [PolyType.PropertyShape]
+    public int Number { get; private set; }
+
+    public static Mark At(int number) => new() { Number = number };
+}
+
 [RpcService("doors.v1.Archive")]
 public interface IArchive
 {
@@ -24,6 +32,12 @@ public interface IArchive
     [Authorize(Roles = "clerk")]
     [RpcMethod(ReadOnly = true)]
     Task<string> PeekAsync(CancellationToken cancellationToken = default);
+
+    [RpcMethod(ReadOnly = true)]
+    IAsyncEnumerable<Mark> MarkAsync([RpcResume] Mark? last = null, CancellationToken cancellationToken = default);
+
+    [RpcMethod(ReadOnly = true)]
+    Task<Stream> OpenSecretAsync(CancellationToken cancellationToken = default);
 
     [RpcMethod(Idempotent = true)]
     Task DeleteAsync(CancellationToken cancellationToken = default);
@@ -43,6 +57,8 @@ internal sealed class Stacks
 {
     public Func<Stream> Open { get; set; } = static () => Stream.Null;
 
+    public bool IsOfficeOpen { get; set; }
+
     public RpcMetadata Metadata { get; set; } = [];
 
     /// <summary>The offset of each download.</summary>
@@ -59,7 +75,8 @@ internal sealed class Stacks
         {
             Serve = rpc =>
             {
-                rpc.Services.AddSingleton(this);
+                rpc.Services.AddSingleton(this).AddAuthorizationBuilder()
+                    .AddPolicy("Office", policy => policy.RequireAssertion(_ => IsOfficeOpen));
                 rpc.AddService<IArchive, Archive>();
             },
             ConfigureWorker = configure,
@@ -75,7 +92,8 @@ internal sealed class Stacks
         void Map(WebApplication app)
         {
             use?.Invoke(app);
-            app.MapRpcService<IArchive>();
+            app.MapRpcService<IArchive>(static method => method.Name != "Peek");
+            app.MapRpcService<IArchive>(static method => method.Name == "Peek").WithName("peek");
         }
     }
 }
@@ -101,6 +119,13 @@ internal sealed class Archive(Stacks stacks, IRpcContextAccessor calls, IService
         Task.FromResult($"{name}|{string.Join(',', years)}|{near?.Text}");
 
     public Task<string> PeekAsync(CancellationToken cancellationToken) => Task.FromResult("secret");
+
+    public IAsyncEnumerable<Mark> MarkAsync(Mark? last, CancellationToken cancellationToken) =>
+        AsyncEnumerable.Range(1, 2).Select(Mark.At).Skip(last?.Number ?? 0);
+
+    [Authorize("Office")]
+    public Task<Stream> OpenSecretAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<Stream>(new RpcFile(new MemoryStream(new byte[10]), "secret"));
 
     public Task DeleteAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -8,7 +8,10 @@ public sealed class LinkTests : IAsyncLifetime
 {
     private const string End = "event: end\ndata:\nid: end\n\n";
 
-    private readonly Deployment _deployment = new Stacks().CreateDeployment(
+    private readonly Stacks _stacks = new();
+    private readonly Deployment _deployment;
+
+    public LinkTests() => _deployment = _stacks.CreateDeployment(
         static builder => builder.Services.AddOpenApi().AddOutputCache(static o => o.AddBasePolicy(static policy => policy.Cache())),
         static app =>
         {
@@ -51,6 +54,18 @@ public sealed class LinkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Head_OfAFileThatOnlyTheWorkerGuards_IsNotCached()
+    {
+        foreach (var isOpen in (bool[])[true, false])
+        {
+            _stacks.IsOfficeOpen = isOpen;
+            using var request = new HttpRequestMessage(HttpMethod.Head, "/doors.v1.Archive/OpenSecret");
+            using var response = await _deployment.Front.Http.SendAsync(request, Token);
+            Assert.Equal(isOpen, response.IsSuccessStatusCode);
+        }
+    }
+
+    [Fact]
     public async Task Events_OfACount_ContinueFromTheLastId()
     {
         Assert.Equal((200, $"data: 20\nid: 2\n\ndata: 30\nid: 3\n\n{End}"), await GetAsync("Count?to=3&from=1"));
@@ -71,6 +86,8 @@ public sealed class LinkTests : IAsyncLifetime
 
         var large = FindIds((await GetAsync($"Turn?text={new string('a', 5000)}")).Body);
         Assert.Contains("exceeds 4096 bytes", (await GetAsync("Turn?text=a", "Last-Event-ID", large[0])).Body);
+        var marks = FindIds((await GetAsync("Mark")).Body);
+        Assert.Equal(400, (await GetAsync("Mark", "Last-Event-ID", marks[0])).Status);
 
         static string[] FindIds(string body) =>
             [.. Regex.Matches(body, "^id: (.*)$", RegexOptions.Multiline).Select(static m => m.Groups[1].Value)];
@@ -97,11 +114,11 @@ public sealed class LinkTests : IAsyncLifetime
     {
         var paths = JsonElement.Parse(await _deployment.Front.Http.GetStringAsync("/openapi/v1.json", Token)).GetProperty("paths");
 
-        Assert.Equal(["get", "post"], paths.GetProperty("/doors.v1.Archive/Open").EnumerateObject().Select(static p => p.Name).Order());
+        Assert.Equal(["get", "head", "post"], paths.GetProperty("/doors.v1.Archive/Open").EnumerateObject().Select(static p => p.Name).Order());
         var get = paths.GetProperty("/doors.v1.Archive/Find").GetProperty("get");
         var parameters = get.GetProperty("parameters").EnumerateArray();
         Assert.Equal(["name", "years", "near"], parameters.Select(static p => $"{p.GetProperty("name")}"));
-        Assert.Equal(("doors.v1.Archive.Find.Get", false), ($"{get.GetProperty("operationId")}", get.TryGetProperty("requestBody", out _)));
+        Assert.Equal(("doors.v1.Archive.Find.GET", false), ($"{get.GetProperty("operationId")}", get.TryGetProperty("requestBody", out _)));
     }
 
     /// <summary>Sends the request to the local service and through the front end, which must answer alike.</summary>
