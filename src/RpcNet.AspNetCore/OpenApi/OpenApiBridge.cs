@@ -83,7 +83,12 @@ internal sealed partial class OpenApiBridge(string service, ILogger logger)
         }
 
         // What the application has said about the endpoint stays.
-        operation.OperationId ??= MakeUnique(verb == "POST" ? own.OperationId! : $"{own.OperationId}.{verb}", document);
+        if (verb != "POST")
+        {
+            operation.OperationId = MakeUnique($"{operation.OperationId ?? own.OperationId}.{verb}", document);
+        }
+
+        operation.OperationId ??= MakeUnique(own.OperationId!, document);
         operation.Summary ??= own.Summary;
         operation.Description ??= own.Description;
         operation.Deprecated |= own.Deprecated;

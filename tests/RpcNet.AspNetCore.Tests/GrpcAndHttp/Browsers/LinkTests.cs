@@ -114,7 +114,8 @@ public sealed class LinkTests : IAsyncLifetime
     {
         var paths = JsonElement.Parse(await _deployment.Front.Http.GetStringAsync("/openapi/v1.json", Token)).GetProperty("paths");
 
-        Assert.Equal(["get", "head", "post"], paths.GetProperty("/doors.v1.Archive/Open").EnumerateObject().Select(static p => p.Name).Order());
+        var named = paths.GetProperty("/doors.v1.Archive/Peek").EnumerateObject();
+        Assert.Equal(["peek", "peek.GET"], named.Select(static p => $"{p.Value.GetProperty("operationId")}").Order());
         var get = paths.GetProperty("/doors.v1.Archive/Find").GetProperty("get");
         var parameters = get.GetProperty("parameters").EnumerateArray();
         Assert.Equal(["name", "years", "near"], parameters.Select(static p => $"{p.GetProperty("name")}"));

@@ -32,8 +32,10 @@ public sealed class CrashLoopTests : TargetTests
         var client = d.Channel(kind, static o => o.Retries.MaxAttempts = 3).CreateClient<IPapers>();
         var call = d.Cluster.RunAsync(async () => await (await client.FollowAsync()).CopyToAsync(Stream.Null));
 
-        Assert.Equal(3, await DisturbAsync(d, call, times: 6, seconds, worker => CrashAndRestartAsync(d, worker)));
-        Assert.Contains("lost 3 servers", (await d.FaultAsync(() => call)).Message);
+        var crashes = await DisturbAsync(d, call, times: 6, seconds, worker => CrashAndRestartAsync(d, worker));
+
+        var fault = await d.FaultAsync(() => call);
+        Assert.True(crashes == 3 && fault.Message.Contains("lost 3 servers", StringComparison.Ordinal), $"{crashes} crashes: {fault}");
     }
 
     [Theory]

@@ -82,18 +82,19 @@ public sealed class SlotUseTests : TargetTests
     }
 
     [Fact]
-    public async Task StreamResult_InMemory_CountsAgainstTheBudgetInsteadOfItsSlot()
+    public async Task StreamResults_InMemory_KeepTheirSlotAboveHalfOfTheBudget()
     {
-        await using var d = await _desk.StartAsync(1);
-        var client = d.Channel(TargetKind.Cluster).CreateClient<IPapers>();
-        var budget = d.Workers[0].Get<RpcNet.Server.RpcServer>().Options.Memory;
+        await using var d = await _desk.StartAsync(
+            1, static rpc => rpc.Services.Configure<RpcNetOptions>(static o => o.MemoryBudgetBytes = 100 << 20));
+        var calls = Enumerable.Range(0, 3).Select(_ => d.Channel(TargetKind.Address).CreateClient<IPapers>())
+            .Select(client => d.Cluster.RunAsync(() => client.PrintAsync(new Order(1, Logo: [30])))).ToList();
 
-        var result = await d.RunAsync(() => client.PrintAsync(new Order(1, Logo: [40])));
-        Assert.InRange(budget.Used, 40 << 20, 80 << 20);
+        await d.AdvanceAsync(10);
+        var results = calls.FindAll(static call => call.IsCompleted);
+        Assert.Equal(2, results.Count);
 
-        result.Dispose();
-        await d.AdvanceAsync(1);
-        Assert.InRange(budget.Used, 0, 10 << 20);
+        results.ForEach(static call => call.Result.Dispose());
+        (await d.FinishAsync(calls.Except(results).Single())).Dispose();
     }
 
     [Fact]

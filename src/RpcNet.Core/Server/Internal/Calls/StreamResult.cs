@@ -23,12 +23,19 @@ internal static class StreamResult
         }
     }
 
-    /// <summary>A slot doesn't wait for a slow reader. The memory budget takes over what it has limited.</summary>
+    /// <summary>A slot doesn't wait for a slow reader, unless only the slots keep such results from filling the memory.</summary>
     private static void FreeSlot(IncomingCall call, ChunkSource? source)
     {
-        if (call.Admission.Grant is not null)
+        if (call.Admission.Grant is not null && source is { BytesInMemory: > 0 and var bytes })
         {
-            call.Memory.Add(source?.BytesInMemory ?? 0);
+            // The other half is for the calls that would otherwise be refused.
+            var budget = call.Memory.Budget;
+            if (budget.Used + bytes > budget.Limit / 2)
+            {
+                return;
+            }
+
+            call.Memory.Add(bytes);
         }
 
         call.Admission.Owner!.FreeSlot(call, fault: null);
