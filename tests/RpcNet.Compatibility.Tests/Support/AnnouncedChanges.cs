@@ -16,6 +16,8 @@ public static class AnnouncedChanges
         ["RpcNet.Hosting.RpcNetServerOptions.FollowHealthChecks = False"] = "Server:FollowHealthChecks",
         ["RpcNet:Server:FollowHealthChecks: default was false and is true"] = "Server:FollowHealthChecks",
         ["RpcNet:Clients:*:UseScopeContext is gone"] = "UseScopeContext",
+        ["RpcNet.Hosting.RpcNetServerOptions.DrainTimeout = 00:00:10"] = "Server:DrainTimeout",
+        ["RpcNet:Server:DrainTimeout: default was \"00:00:10\" and is absent"] = "Server:DrainTimeout",
     };
 
     /// <summary>Every fact about a log event begins with its id.</summary>
