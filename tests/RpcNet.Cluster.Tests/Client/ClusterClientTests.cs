@@ -235,8 +235,9 @@ public class ClusterClientTests
             {
                 if (Interlocked.Exchange(ref hung, 1) == 0)
                 {
-                    await using var registration = token.Register(() => cancelled.TrySetResult());
-                    await Task.Delay(Timeout.Infinite, token);
+                    await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    cancelled.TrySetResult();
+                    token.ThrowIfCancellationRequested();
                 }
 
                 return worker;

@@ -57,7 +57,7 @@ public sealed class Depot : IDepot
     };
 
     /// <summary>
-    /// An upload of items stalls at the first item for which this is true. A server that has caught up with its sender
+    /// An upload stalls at the first item or part for which this is true. A server that has caught up with its sender
     /// holds no buffer, so a test that needs one must say so.
     /// </summary>
     public Func<bool>? MayStallItems { get; set; }
@@ -88,7 +88,7 @@ public sealed class Depot : IDepot
         ReadAsync(Start(items), Part, cancellationToken, MayStallItems);
 
     public ValueTask<bool> PutStreamAsync(Stream data, CancellationToken cancellationToken) =>
-        ReadAsync(Start(data), Part, cancellationToken);
+        ReadAsync(Start(data), Part, cancellationToken, MayStallItems);
 
     public IAsyncEnumerable<byte[]> GetItemsAsync(CancellationToken cancellationToken) => Start(Split(Data));
 
@@ -108,11 +108,11 @@ public sealed class Depot : IDepot
         return _resumed.Task.WaitAsync(token);
     }
 
-    private async ValueTask<bool> ReadAsync(Stream stream, byte[] expected, CancellationToken token)
+    private async ValueTask<bool> ReadAsync(Stream stream, byte[] expected, CancellationToken token, Func<bool>? mayStall = null)
     {
         await using (stream)
         {
-            return await ReadAsync(ReadPartsAsync(), expected, token);
+            return await ReadAsync(ReadPartsAsync(), expected, token, mayStall);
         }
 
         async IAsyncEnumerable<byte[]> ReadPartsAsync()
