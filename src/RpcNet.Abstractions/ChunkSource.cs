@@ -30,6 +30,9 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
     /// <summary>What the stream is known to keep in memory.</summary>
     public long BytesInMemory => Unwrap(stream) is MemoryStream ? _length ?? 0 : 0;
 
+    /// <summary>Whether the application has given the length. A file's own length can change, or be a mere estimate.</summary>
+    private bool HasStatedLength => _start is null && Unwrap(stream) is not ReceivedStream;
+
     public async IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -61,6 +64,11 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
             if (earlier is not null && sent < _length)
             {
                 throw CreateRewindFault(cause: null);
+            }
+
+            if (HasStatedLength && sent < _length)
+            {
+                throw new EndOfStreamException($"The RpcFile has a length of {_length} bytes, but its stream has ended after {sent}.");
             }
         }
         finally

@@ -15,7 +15,7 @@ public sealed class RpcFile : Stream
     /// <param name="content">The bytes, from the stream's current position.</param>
     /// <param name="name">The file's name. A browser saves a file that has a name, instead of showing it.</param>
     /// <param name="contentType">The media type, such as "application/pdf".</param>
-    /// <param name="length">How many bytes a stream that can't seek will give. A stream that can seek has its own length.</param>
+    /// <param name="length">How many bytes a stream that can't seek will give. If it gives fewer, the call fails.</param>
     /// <exception cref="ArgumentOutOfRangeException">The length is negative.</exception>
     public RpcFile(Stream content, string? name = null, string? contentType = null, long? length = null)
     {

@@ -198,6 +198,12 @@ public abstract partial class CallSuite
             Assert.Equal(((RpcFile)echo).HasLength ? echo.Length : 5, echo.Position);
         }
 
+        Blobs.Get = static _ => new RpcFile(Unseekable(), length: 6);
+        await using var cut = await blobs.GetAsync(token);
+        Assert.Equal(RpcStatusCode.Internal, (await FaultAsync(() => cut.CopyToAsync(Stream.Null, token))).Status);
+        Blobs.Put = content => content.CopyToAsync(Stream.Null, token);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => blobs.PutAsync(new RpcFile(Unseekable(), length: 6), token));
+
         Blobs.Get = static _ => new RpcFile(Stream.Null, new string('a', 10_000));
         Assert.Equal(RpcStatusCode.ResourceExhausted, (await FaultAsync(() => blobs.GetAsync(token))).Status);
 
