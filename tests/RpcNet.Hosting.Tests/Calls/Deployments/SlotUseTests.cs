@@ -98,6 +98,25 @@ public sealed class SlotUseTests : TargetTests
     }
 
     [Fact]
+    public async Task StreamResults_WhileMemoryIsTight_KeepTheirSlot()
+    {
+        await using var d = await _desk.StartAsync(
+            1, static rpc => rpc.Services.Configure<RpcNetOptions>(static o => o.MemoryBudgetBytes = 100 << 20));
+        var budget = d.Workers[0].Get<RpcNet.Server.RpcServer>().Options.Memory;
+        var client = d.Channel(TargetKind.Address).CreateClient<IPapers>();
+        budget.Add(60 << 20);
+        var first = await d.RunAsync(() => client.PrintAsync(new Order(1)));
+
+        var second = d.Cluster.RunAsync(() => client.PrintAsync(new Order(1)));
+        await d.AdvanceAsync(5);
+        Assert.False(second.IsCompleted);
+
+        first.Dispose();
+        (await d.FinishAsync(second)).Dispose();
+        budget.Add(-(60 << 20));
+    }
+
+    [Fact]
     public async Task UnreadableCall_BehindALine_FailsAtOnce()
     {
         await using var d = await _desk.StartAsync(1);

@@ -26,9 +26,10 @@ internal static class StreamResult
     /// <summary>A slot doesn't wait for a slow reader, unless only the slots keep such results from filling the memory.</summary>
     private static void FreeSlot(IncomingCall call, ChunkSource? source)
     {
-        if (call.Admission.Grant is not null && source is { BytesInMemory: > 0 and var bytes })
+        if (call.Admission.Grant is not null)
         {
             // The other half is for the calls that would otherwise be refused.
+            var bytes = source?.BytesInMemory ?? 0;
             var budget = call.Memory.Budget;
             if (budget.Used + bytes > budget.Limit / 2)
             {
