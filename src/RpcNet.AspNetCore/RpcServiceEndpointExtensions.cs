@@ -72,7 +72,9 @@ public static partial class RpcServiceEndpointExtensions
             var pattern = RoutePatternFactory.Parse("/" + model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal));
 
             // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
-            var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata(model.Verbs), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
+            var endpoint = group.Map(pattern, handle)
+                .WithMetadata(new HttpMethodMetadata(model.Verbs), model.Method, handle.Method)
+                .WithDisplayName($"RPC: {model.Method}");
             endpoint.DisableCookieRedirect()
                 .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
             openApi.Describe(endpoint, model);

@@ -67,7 +67,8 @@ internal sealed class Download
     public async ValueTask<bool> TryBeginAsync(StreamInfo? file)
     {
         var isFollowed = file is { HasRange: true };
-        var start = _hasOffset || isFollowed ? _start : 0;
+        var canStartAnywhere = _hasOffset || isFollowed;
+        var start = canStartAnywhere ? _start : 0;
 
         // An empty rest says nothing about the whole, and the files of /proc claim to be empty.
         var length = file?.Length > 0 ? file.Length + (_hasOffset ? _start : 0) : null;
@@ -76,7 +77,7 @@ internal sealed class Download
             return CallAgain(start: 0);
         }
 
-        var hasRanges = _hasRanges && length is not null && (_hasOffset || isFollowed);
+        var hasRanges = _hasRanges && length is not null && canStartAnywhere;
         var answer = await FileHeaders.FindAsync(_http, file, length, hasRanges).ConfigureAwait(false);
         var isSuccess = answer.StatusCode is StatusCodes.Status200OK or StatusCodes.Status206PartialContent;
         if (isSuccess && !HttpMethods.IsHead(_http.Request.Method))

@@ -38,8 +38,9 @@ internal static class FileHeaders
 
             // Without a version to compare, ASP.NET Core would send the range all the same.
             var condition = http.Request.GetTypedHeaders().IfRange;
-            var isComparable = condition?.EntityTag is null ? condition is not null && stated.LastModified is not null : tag is not null;
-            if (http.Request.Headers.IfRange.Count > 0 && !isComparable)
+            var comparesTags = condition?.EntityTag is not null && tag is not null;
+            var comparesTimes = condition?.LastModified is not null && stated.LastModified is not null;
+            if (http.Request.Headers.IfRange.Count > 0 && !comparesTags && !comparesTimes)
             {
                 head.Request.Headers.Remove(HeaderNames.Range);
             }

@@ -298,7 +298,8 @@ internal sealed class AttemptLoop(ClientCall call)
             _losses?.Clear();
         }
 
-        if (hasProgressed || wasSteady || (hasRun && fault.Loss is { IsOrderly: true }))
+        var wasStopped = hasRun && fault.Loss is { IsOrderly: true };
+        if (hasProgressed || wasSteady || wasStopped)
         {
             _failover = null;
         }

@@ -188,8 +188,8 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
         }
 
         var queue = SlotGate.FindQueue(call);
-        var isNew = call.SlotTerms.Ticket == SlotTickets.None;
-        if (queue is not null && isNew && call.Method.Validator is { ChecksArguments: true } && !slots!.HasFreeSlot(queue))
+        var isUnchecked = call.SlotTerms.Ticket == SlotTickets.None && call.Method.Validator is { ChecksArguments: true };
+        if (isUnchecked && queue is not null && !slots!.HasFreeSlot(queue))
         {
             return EnterQueueIfValidAsync(queue, call);
         }
