@@ -81,15 +81,21 @@ internal readonly ref struct AllocationLimit
     }
 
     /// <summary>Gives back what the thread has allocated until it's disposed. A check's garbage isn't part of the message.</summary>
-    public readonly ref struct Exemption()
+    /// <param name="keptBytes">The most that becomes part of the message. This much isn't given back.</param>
+    public readonly ref struct Exemption(long keptBytes)
     {
         private readonly long _start = GC.GetAllocatedBytesForCurrentThread();
+
+        public Exemption()
+            : this(keptBytes: 0)
+        {
+        }
 
         public void Dispose()
         {
             if (_ceiling > 0)
             {
-                _ceiling += GC.GetAllocatedBytesForCurrentThread() - _start;
+                _ceiling += Math.Max(0, GC.GetAllocatedBytesForCurrentThread() - _start - keptBytes);
             }
         }
     }

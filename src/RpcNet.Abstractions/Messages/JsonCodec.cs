@@ -8,8 +8,14 @@ namespace RpcNet.Messages;
 /// <summary>JsonElement, JsonDocument, JsonNode and its derived types.</summary>
 internal sealed class JsonCodec<T> : MessageCodec<T>
 {
-    /// <summary>A document's index has 12 bytes for each token. It doubles while it grows, and is copied at the end.</summary>
-    private const long BytesPerToken = 3 * 12;
+    /// <summary>The size of a token in a document's index.</summary>
+    private const long BytesPerToken = 12;
+
+    /// <summary>The index doubles while it grows, and is copied at the end.</summary>
+    private const long IndexCopies = 3;
+
+    /// <summary>A document or node, and the headers of its arrays.</summary>
+    private const long FixedBytes = 512;
 
     public static JsonCodec<T> Instance { get; } = new();
 
@@ -47,18 +53,28 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
         }
 
         var text = JsonFormat.ReadText(ref reader);
-        if (AllocationLimit.IsSet)
+        if (!AllocationLimit.IsSet)
         {
-            AllocationLimit.Check(planned: CountTokens(text) * BytesPerToken);
+            return Parse(text);
         }
 
+        var indexBytes = CountTokens(text) * BytesPerToken;
+        AllocationLimit.Check(planned: IndexCopies * indexBytes);
+
+        // The parser rents its buffers. Whether the pool happens to have them must not decide whether the message arrives.
+        using var exemption = new AllocationLimit.Exemption(keptBytes: FixedBytes + text.Length + indexBytes);
+        return Parse(text);
+    }
+
+    private protected override ITypeShape<T> CreateShape() => CodecConverter<T>.ShapeOf(this);
+
+    private static T Parse(ReadOnlySpan<byte> text)
+    {
         object? value = typeof(T) == typeof(JsonElement) ? JsonElement.Parse(text)
             : typeof(T) == typeof(JsonDocument) ? JsonDocument.Parse(text.ToArray())
             : JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false });
         return value is null or T ? (T)value! : throw new InvalidDataException($"The JSON isn't a {typeof(T).Name}");
     }
-
-    private protected override ITypeShape<T> CreateShape() => CodecConverter<T>.ShapeOf(this);
 
     private static int CountTokens(ReadOnlySpan<byte> text)
     {
