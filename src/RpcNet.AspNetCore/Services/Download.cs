@@ -60,6 +60,9 @@ internal sealed class Download
     /// <summary>Whether the response needs no more chunks of this call.</summary>
     public bool HasEnough => _needsAnotherCall || (_endsEarly && _missing == 0);
 
+    /// <summary>Whether the stream has a length of 0 and no bytes so far. The headers then wait, to get that length if it's true.</summary>
+    public bool SeemsEmpty { get; private set; }
+
     /// <summary>A caller takes a response with all its bytes for a success, so this one is sent when the call has succeeded.</summary>
     public byte[] LastByte { get; private set; } = [];
 
@@ -98,6 +101,7 @@ internal sealed class Download
             _unwanted = from - start;
             _missing = answer.ContentLength;
             _endsEarly = from + _missing < length;
+            SeemsEmpty = file?.Length == 0;
         }
         else
         {
@@ -121,6 +125,7 @@ internal sealed class Download
         var skipped = (int)Math.Min(_unwanted, chunk.Length);
         _unwanted -= skipped;
         chunk = chunk[skipped..];
+        SeemsEmpty &= chunk.IsEmpty;
         if (_missing is not { } missing || chunk.IsEmpty)
         {
             return chunk;
@@ -149,6 +154,11 @@ internal sealed class Download
         if (_missing > 0)
         {
             throw CreateWrongLength("shorter");
+        }
+
+        if (SeemsEmpty)
+        {
+            _http.Response.ContentLength = 0;
         }
     }
 

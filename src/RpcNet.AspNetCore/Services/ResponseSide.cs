@@ -220,7 +220,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
     {
         while (true)
         {
-            if (HasBegun)
+            if (HasBegun && Download is not { SeemsEmpty: true })
             {
                 await FlushAsync(cancellationToken).ConfigureAwait(false);
             }
