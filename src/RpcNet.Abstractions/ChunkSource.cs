@@ -1,3 +1,5 @@
+using System.IO.IsolatedStorage;
+
 namespace RpcNet;
 
 /// <summary>Reads a stream as chunks, as fast as they're requested. Doesn't dispose the stream.</summary>
@@ -94,15 +96,26 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
         }
 
         _unsent = range.Count ?? long.MaxValue;
-        if (Unwrap(stream) is not FileStream file)
-        {
-            return Info! with { HasRange = true };
-        }
 
         // A file may grow while it's sent. Any other stream that exceeds its length has stated a wrong one, and must not be cut.
-        _unsent = Math.Min(_unsent, length - skip);
-        return Info! with { HasRange = true, Version = File.GetLastWriteTimeUtc(file.SafeFileHandle).Ticks ^ (start + length) };
+        if (Unwrap(stream) is FileStream)
+        {
+            _unsent = Math.Min(_unsent, length - skip);
+        }
+
+        return Info! with { HasRange = true };
     }
+
+    /// <inheritdoc cref="StreamInfo.Version"/>
+    public long? FindVersion() => Unwrap(stream) switch
+    {
+        ReceivedStream received => received.Version,
+
+        // It doesn't give out its handle.
+        IsolatedStorageFileStream => null,
+        FileStream file when _length > 0 => File.GetLastWriteTimeUtc(file.SafeFileHandle).Ticks ^ (_start + _length),
+        _ => null,
+    };
 
     private static Stream Unwrap(Stream stream) => stream is RpcFile file ? Unwrap(file.Content) : stream;
 

@@ -11,6 +11,9 @@ internal sealed class ReceivedStream(ChunkReader reader) : Stream
 
     private volatile bool _isDisposed;
 
+    /// <summary>A handler that returns this stream passes its sender's <see cref="StreamInfo.Version"/> on.</summary>
+    public long? Version { get; init; }
+
     public override bool CanRead => !_isDisposed;
 
     public override bool CanSeek => false;

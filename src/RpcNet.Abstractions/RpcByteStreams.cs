@@ -73,7 +73,7 @@ public static class RpcByteStreams
         : OpenAsync(input, CancellationToken.None);
 
     private static RpcFile CreateFile(ChunkReader reader, StreamInfo? info) =>
-        new(new ReceivedStream(reader), info?.Name, info?.ContentType, info?.Length);
+        new(new ReceivedStream(reader) { Version = info?.Version }, info?.Name, info?.ContentType, info?.Length);
 
     private static async ValueTask<Stream?> OpenAsync(IAsyncEnumerable<RpcStreamChunk> chunks, CancellationToken callToken)
     {

@@ -7,7 +7,7 @@ internal sealed record StreamInfo(long? Length, string? Name, string? ContentTyp
     /// <summary>Whether the sender has applied the call's <see cref="StreamRange"/>.</summary>
     public bool HasRange { get; init; }
 
-    /// <summary>Changes when a file changes. Only a call with a range gets it.</summary>
+    /// <summary>Changes when a file changes; null if unknown. Only a call that can resume or has a range gets it.</summary>
     public long? Version { get; init; }
 
     /// <summary>Whether the application has stated something, so that the call must fail if that can't be sent.</summary>
@@ -18,7 +18,7 @@ internal sealed record StreamInfo(long? Length, string? Name, string? ContentTyp
 /// <param name="Count">Null for the rest.</param>
 internal sealed record StreamRange(long Skip, long? Count)
 {
-    /// <summary>Whether the call fails if it resumes with another <see cref="StreamInfo.Version"/>. It isn't sent.</summary>
+    /// <summary>Whether the call can't resume with another version of its file, even if the bytes agree. It isn't sent.</summary>
     public bool NeedsOneVersion { get; init; }
 }
 

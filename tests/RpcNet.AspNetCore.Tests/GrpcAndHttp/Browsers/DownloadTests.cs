@@ -138,6 +138,48 @@ public sealed class DownloadTests : IAsyncLifetime
         Assert.Equal(2, _stacks.Opened.Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Post_ThatResumesWithAnotherCopy_ComparesItsBytes(bool changes)
+    {
+        _stacks.Open = () =>
+        {
+            var isFirst = _stacks.Opened.Count == 1;
+            if (_stacks.Opened.Count == 2)
+            {
+                File.WriteAllBytes(_path, changes ? new byte[_bytes.Length] : _bytes);
+                File.SetLastWriteTimeUtc(_path, Modified.UtcDateTime);
+            }
+
+            return isFirst ? new Breaking(_path) : File.OpenRead(_path);
+        };
+
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            using var response = await Sites[1].Http.PostAsync("/doors.v1.Archive/OpenAt", content: null, Token);
+            Assert.Equal(_bytes, await response.Content.ReadAsByteArrayAsync(Token));
+        });
+
+        Assert.Equal(changes ? typeof(HttpRequestException) : null, failure?.GetType());
+    }
+
+    [Theory]
+    [InlineData("GET", "Open")]
+    [InlineData("GET", "OpenAt")]
+    [InlineData("POST", "Open")]
+    public async Task File_ThatIsEmpty_HasItsLength(string verb, string method)
+    {
+        await File.WriteAllBytesAsync(_path, [], Token);
+        _stacks.Open = () => new RpcFile(File.OpenRead(_path), "empty.txt");
+        foreach (var site in Sites)
+        {
+            using var response = await SendAsync(site, new HttpMethod(verb), $"/doors.v1.Archive/{method}");
+            Assert.Equal((HttpStatusCode.OK, "0"), (response.StatusCode, Header(response, "Content-Length")));
+            Assert.Equal("empty.txt", response.Content.Headers.ContentDisposition!.FileName);
+        }
+    }
+
     [Fact]
     public async Task Range_ThatCannotApply_GetsTheWholeStream()
     {

@@ -30,6 +30,8 @@ public interface IPapers
 
     Task<Stream> FollowAsync([RpcResume] long offset = 0, CancellationToken cancellationToken = default);
 
+    Task<Stream> FetchAsync([RpcResume] long offset = 0, CancellationToken cancellationToken = default);
+
     [RpcMethod(Idempotent = true)]
     Task<byte[]> PutAsync(Stream content, CancellationToken cancellationToken = default);
 
@@ -53,6 +55,9 @@ internal sealed class Desk
 
     /// <summary>Runs when an upload has been read in part.</summary>
     public Func<CancellationToken, Task> OnUpload { get; set; } = static _ => Task.CompletedTask;
+
+    /// <summary>Opens a download at an offset.</summary>
+    public Func<long, CancellationToken, Task<Stream>> OnFetch { get; set; } = static (_, _) => Task.FromResult(Stream.Null);
 
     public Task<Deployment> StartAsync(int workers, Action<IRpcNetBuilder>? configure = null) =>
         Deployment.StartAsync(workers, worker => worker.After = builder =>
@@ -81,6 +86,13 @@ internal sealed class Papers(Desk desk, Replica replica, TimeProvider time) : IP
     {
         desk.Starts.Enqueue(replica);
         return Task.FromResult<Stream>(ScriptedStream.Stalling(1));
+    }
+
+    [RpcConcurrencyLimit(1)]
+    public Task<Stream> FetchAsync(long offset, CancellationToken cancellationToken)
+    {
+        desk.Starts.Enqueue(replica);
+        return desk.OnFetch(offset, cancellationToken);
     }
 
     public async Task<byte[]> PutAsync(Stream content, CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ internal sealed class ResumePoint<TRequest, TInput, TOutput>(
     private bool? _holdsItems;
     private MessageSnapshot<TOutput>? _item;
 
+    /// <summary>The request with which the stream began.</summary>
+    public TRequest First { get; } = request;
+
     /// <summary>The request for what comes after the last item.</summary>
     public TRequest Request => _item is null ? _afterItem : method.Resume!(_beforeItem, _item.Copy);
 

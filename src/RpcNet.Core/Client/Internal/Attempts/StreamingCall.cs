@@ -70,8 +70,10 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         var arguments = Start(call, token);
         var items = input is null ? null : new CommittingInput(input, call);
         ResumePoint<TRequest, TInput, TOutput>? point = null;
+        var isResumableFile = method.Resume is not null && typeof(TOutput) == typeof(RpcStreamChunk);
+        var file = isResumableFile ? new ResumedFile(needsOneVersion: call.Options is { Range.NeedsOneVersion: true }) : null;
         var stream = new ResponseStream(
-            call, a => a.Subchannel.InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
+            call, file, a => a.Subchannel.InvokeStreaming(method, ChooseRequest(point, file), items, call.SetupOf(a), token));
         var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
         using var guard = openCalls is null ? null : new CallTracker.StreamGuard(call.Tracker);
         call.Tracker.Begin(openCalls);
@@ -110,6 +112,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             {
                 point ??= new(method, arguments is null ? request : arguments.Copy, arguments?.Serializer);
                 point.Advance(item);
+                file?.Add((RpcStreamChunk)(object)item!);
                 call.Arguments = null;
             }
             else
@@ -119,6 +122,16 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
 
             yield return item;
         }
+    }
+
+    private TRequest ChooseRequest(ResumePoint<TRequest, TInput, TOutput>? point, ResumedFile? file)
+    {
+        if (point is null)
+        {
+            return request;
+        }
+
+        return file is { MustCompare: true } ? point.First : point.Request;
     }
 
     private sealed class CommittingInput(IAsyncEnumerable<TInput> source, ClientCall call) : IAsyncEnumerable<TInput>
@@ -131,11 +144,10 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     }
 
     /// <summary>The attempt whose items the caller reads.</summary>
-    private sealed class ResponseStream(ClientCall call, Func<Attempt, IAsyncEnumerable<AttemptResult<TOutput>>> send)
+    private sealed class ResponseStream(ClientCall call, ResumedFile? file, Func<Attempt, IAsyncEnumerable<AttemptResult<TOutput>>> send)
         : IAsyncDisposable
     {
         private Attempt _attempt;
-        private long? _version;
 
         public IAsyncEnumerator<AttemptResult<TOutput>>? Items { get; private set; }
 
@@ -202,30 +214,19 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 return AttemptResult<bool>.Of(ticket);
             }
 
-            if (hasItem && Items.Current.Value is RpcStreamChunk first && call.Options is { Range.NeedsOneVersion: true })
+            if (file is null || !hasItem)
             {
-                KeepVersion(first.Info?.Version);
+                return new(hasItem);
             }
 
-            // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
-            var isEmptyStart = hasItem && Server is not null && Items.Current.Value is RpcStreamChunk { Bytes.IsEmpty: true };
-            return new(isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem);
-        }
+            var chunks = (IAsyncEnumerator<AttemptResult<RpcStreamChunk>>)Items;
+            if (!file.TryBegin(chunks.Current.Value.Info))
+            {
+                // The request that has just run has used up the attempt's ticket.
+                return await ReadFirstAsync(attempt with { Slot = null }).ConfigureAwait(false);
+            }
 
-        /// <summary>A download has told its caller which version it gets.</summary>
-        private void KeepVersion(long? version)
-        {
-            if (Server is null)
-            {
-                _version = version;
-            }
-            else if (_version is not null && version is not null && version != _version)
-            {
-                throw new RpcFaultException(RpcStatusCode.Aborted, "The next server has another version of the file.")
-                {
-                    Origin = FaultOrigin.Local,
-                };
-            }
+            return new(Server is null || await file.SkipAsync(chunks).ConfigureAwait(false));
         }
     }
 }

@@ -94,11 +94,11 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     }
 
     /// <summary>Sends the messages that the handler streams.</summary>
-    protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller)
+    protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller, bool canResume)
     {
         if (typeof(T) == typeof(RpcStreamChunk))
         {
-            items = (IAsyncEnumerable<T>)StreamResult.SendAsync(context.Call, (IAsyncEnumerable<RpcStreamChunk>)items);
+            items = (IAsyncEnumerable<T>)StreamResult.SendAsync(context.Call, (IAsyncEnumerable<RpcStreamChunk>)items, canResume);
         }
 
         return context.Call.WriteItemsAsync(context, items, NullMemberLog?.Watch(context.Call, marshaller) ?? marshaller);
@@ -210,7 +210,7 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
             ?? throw new InvalidOperationException($"{Descriptor} returned null instead of a stream. Return an empty stream when there are no messages.");
         call.TypedResponse = items;
         call.ResponseState = ServerResponseState.StreamSent;
-        await WriteItemsAsync(call, items, method.Output).ConfigureAwait(false);
+        await WriteItemsAsync(call, items).ConfigureAwait(false);
     }
 
     /// <summary>A filter can set a response of its own instead of calling the handler, which would have sent its messages.</summary>
@@ -220,7 +220,10 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
         var call = (ServerCallContext<TRequest, IAsyncEnumerable<TOutput>>)context;
         if (call.ResponseState != ServerResponseState.StreamSent)
         {
-            await WriteItemsAsync(call, call.TypedResponse ?? throw Faults.MissingResponse(Descriptor), method.Output).ConfigureAwait(false);
+            await WriteItemsAsync(call, call.TypedResponse ?? throw Faults.MissingResponse(Descriptor)).ConfigureAwait(false);
         }
     };
+
+    private Task WriteItemsAsync(ServerCallContext call, IAsyncEnumerable<TOutput> items) =>
+        WriteItemsAsync(call, items, method.Output, canResume: method.Resume is not null);
 }

@@ -7,7 +7,10 @@ namespace RpcNet.Server.Internal;
 internal static class StreamResult
 {
     public static async IAsyncEnumerable<RpcStreamChunk> SendAsync(
-        IncomingCall call, IAsyncEnumerable<RpcStreamChunk> chunks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        IncomingCall call,
+        IAsyncEnumerable<RpcStreamChunk> chunks,
+        bool canResume,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var isFirst = true;
         await foreach (var chunk in chunks.WithCancellation(cancellationToken).ConfigureAwait(false))
@@ -16,7 +19,7 @@ internal static class StreamResult
             {
                 isFirst = false;
                 FreeSlot(call, chunk.Source);
-                chunk.Info = Describe(call, chunk.Source);
+                chunk.Info = Describe(call, chunk.Source, canResume);
             }
 
             yield return chunk;
@@ -42,17 +45,24 @@ internal static class StreamResult
         call.Admission.Owner!.FreeSlot(call, fault: null);
     }
 
-    private static StreamInfo? Describe(IncomingCall call, ChunkSource? source)
+    private static StreamInfo? Describe(IncomingCall call, ChunkSource? source, bool canResume)
     {
-        if (call.Range is not { } range)
+        var info = call.Range is { } range ? source?.Select(range) : source?.Info;
+        if (call.Range is null && !canResume)
         {
-            return source?.Info;
+            return info;
         }
 
         // Copies of one file can differ in their modification times, so the handler's own word comes first.
-        var info = source?.Select(range);
         var metadata = call.Context!.ResponseMetadataOrNull;
         var stated = metadata?["etag"] ?? metadata?["last-modified"];
-        return info is not null && stated is not null ? info with { Version = SlotSettings.HashOf(stated) } : info;
+        var version = stated is null ? source?.FindVersion() : SlotSettings.HashOf(stated);
+        if (version is null)
+        {
+            return info;
+        }
+
+        info ??= new StreamInfo(Length: null, Name: null, ContentType: null);
+        return info with { Version = version };
     }
 }
