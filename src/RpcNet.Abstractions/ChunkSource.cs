@@ -16,6 +16,9 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
     private long? _length;
     private long _unsent = long.MaxValue;
 
+    /// <summary>The bytes that the current enumeration has read.</summary>
+    private long _read;
+
     public StreamInfo? Info
     {
         get
@@ -29,11 +32,11 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
     public bool CanRepeat => _start is not null;
 
-    /// <summary>What the stream is known to keep in memory.</summary>
-    public long BytesInMemory => Unwrap(stream) is MemoryStream ? _length ?? 0 : 0;
+    /// <summary>Whether the stream is known not to keep its bytes in this process.</summary>
+    public bool IsExternal => Unwrap(stream) is FileStream or ReceivedStream;
 
     /// <summary>Whether the application has given the length. A file's own length can change, or be a mere estimate.</summary>
-    private bool HasStatedLength => _start is null && Unwrap(stream) is not ReceivedStream;
+    private bool HasStatedLength => _start is null && stream is RpcFile { HasStatedLength: true };
 
     public async IAsyncEnumerator<RpcStreamChunk> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
@@ -49,13 +52,13 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
             // The receiver needn't wait for the first byte to learn that there is a stream.
             Measure();
+            _read = 0;
             yield return new RpcStreamChunk(default) { Source = this };
             var buffer = BufferPool.Rent(ChunkBytes);
-            long sent = 0;
-            while (await ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var length)
+            while (await ReadAsync(buffer, _unsent, cancellationToken).ConfigureAwait(false) is > 0 and var length)
             {
                 _unsent -= length;
-                sent += length;
+                _read += length;
                 yield return chunk = new RpcStreamChunk(buffer.AsMemory(0, length));
                 chunk.Release();
                 cancellationToken.ThrowIfCancellationRequested();
@@ -63,14 +66,14 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
             // After a failure the buffer isn't reused, because a cancelled read might still write to it.
             BufferPool.Return(buffer);
-            if (earlier is not null && sent < _length)
+            if (earlier is not null && _read < _length)
             {
                 throw CreateRewindFault(cause: null);
             }
 
-            if (HasStatedLength && sent < _length)
+            if (HasStatedLength && _read < _length)
             {
-                throw new EndOfStreamException($"The RpcFile has a length of {_length} bytes, but its stream has ended after {sent}.");
+                throw new EndOfStreamException($"The RpcFile has a length of {_length} bytes, but its stream has ended after {_read}.");
             }
         }
         finally
@@ -106,6 +109,22 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
         return Info! with { HasRange = true };
     }
 
+    /// <summary>Takes the first bytes out of the chunks after the first one, and gives them to an action instead.</summary>
+    public async ValueTask SkipAsync(long count, Action<ReadOnlySpan<byte>> onBytes, CancellationToken cancellationToken)
+    {
+        var buffer = BufferPool.Rent(ChunkBytes);
+        var end = Math.Min(count, _unsent);
+        while (await ReadAsync(buffer, end - _read, cancellationToken).ConfigureAwait(false) is > 0 and var length)
+        {
+            _unsent -= length;
+            _read += length;
+            onBytes(buffer.AsSpan(0, length));
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        BufferPool.Return(buffer);
+    }
+
     /// <inheritdoc cref="StreamInfo.Version"/>
     public long? FindVersion() => Unwrap(stream) switch
     {
@@ -125,8 +144,8 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
             Origin = FaultOrigin.Local,
         };
 
-    private ValueTask<int> ReadAsync(byte[] buffer, CancellationToken cancellationToken) =>
-        _unsent == 0 ? new(0) : stream.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, _unsent)), cancellationToken);
+    private ValueTask<int> ReadAsync(byte[] buffer, long most, CancellationToken cancellationToken) =>
+        most == 0 ? new(0) : stream.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, most)), cancellationToken);
 
     private async Task RewindAsync(Task earlier, CancellationToken cancellationToken)
     {

@@ -25,6 +25,7 @@ public sealed class RpcFile : Stream
         Name = name;
         ContentType = contentType;
         _length = length ?? (content as RpcFile)?.Remaining;
+        HasStatedLength = content is not ReceivedStream && (length is not null || content is RpcFile { HasStatedLength: true });
     }
 
     /// <summary>The file's name; null for none. Never use a caller's name as a path without checking it.</summary>
@@ -59,6 +60,9 @@ public sealed class RpcFile : Stream
     }
 
     internal Stream Content { get; }
+
+    /// <summary>Whether the length is from this application, and not from the stream's sender.</summary>
+    internal bool HasStatedLength { get; }
 
     /// <summary>What is left of a stated length.</summary>
     internal long? Remaining => _length is { } length ? Math.Max(0, length - _read) : null;

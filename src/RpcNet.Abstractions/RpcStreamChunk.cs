@@ -6,7 +6,7 @@ namespace RpcNet;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcStreamChunk
 {
-    private ReadOnlyMemory<byte> _bytes;
+    private readonly ReadOnlyMemory<byte> _bytes;
     private byte[]? _rented;
     private bool _isReleased;
 
@@ -23,9 +23,6 @@ public sealed class RpcStreamChunk
 
     /// <summary>Null except in the first chunk of a result.</summary>
     internal StreamInfo? Info { get; set; }
-
-    /// <summary>Drops the first bytes, before anyone else gets the chunk.</summary>
-    internal void Skip(int count) => _bytes = _bytes[count..];
 
     internal void Release()
     {

@@ -10,6 +10,9 @@ internal sealed record StreamInfo(long? Length, string? Name, string? ContentTyp
     /// <summary>Changes when a file changes; null if unknown. Only a call that can resume or has a range gets it.</summary>
     public long? Version { get; init; }
 
+    /// <summary>The XXH3 of the first bytes, if the call has asked for that in their place.</summary>
+    public long? Hash { get; init; }
+
     /// <summary>Whether the application has stated something, so that the call must fail if that can't be sent.</summary>
     public bool IsStated => Name is not null || ContentType is not null;
 }

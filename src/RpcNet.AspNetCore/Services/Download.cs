@@ -177,7 +177,7 @@ internal sealed class Download
     }
 
     private static RpcFaultException CreateWrongLength(string comparison) =>
-        new(RpcStatusCode.Internal, $"The handler's Stream is {comparison} than its Length.");
+        new(RpcStatusCode.Internal, $"The handler's Stream is {comparison} than its Length was when the response began.");
 
     private bool CallAgain(long start)
     {

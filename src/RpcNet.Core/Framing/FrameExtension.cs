@@ -26,6 +26,7 @@ internal struct FrameExtension
     public uint? Sent;
     public StreamInfo? Stream;
     public StreamRange? Range;
+    public long HashedBytes;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
     public const int BaggageOverhead = 4;
@@ -58,6 +59,7 @@ internal struct FrameExtension
         + (HeldLimits is null ? 0 : 1)
         + (Stream is null ? 0 : 1)
         + (Range is null ? 0 : 1)
+        + (HashedBytes == 0 ? 0 : 1)
         + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
@@ -164,6 +166,12 @@ internal struct FrameExtension
             StreamFields.Write(ref writer, Range);
         }
 
+        if (HashedBytes != 0)
+        {
+            writer.Write(ExtensionKey.Hashed);
+            writer.Write(HashedBytes);
+        }
+
         writer.Flush();
     }
 
@@ -244,6 +252,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.Range:
                 result.Range = StreamFields.ReadRange(ref reader);
+                break;
+            case ExtensionKey.Hashed:
+                result.HashedBytes = checked((long)reader.ReadUInt64());
                 break;
             default:
                 reader.Skip(new SerializationContext());

@@ -5,7 +5,7 @@ namespace RpcNet.Framing;
 /// <summary>Writes and reads the values of the extension keys "stream" and "range".</summary>
 internal static class StreamFields
 {
-    private const int InfoFields = 5;
+    private const int InfoFields = 6;
     private const int RangeFields = 2;
 
     public static void Write(ref MessagePackWriter writer, StreamInfo info)
@@ -16,6 +16,7 @@ internal static class StreamFields
         writer.Write(info.ContentType);
         writer.Write(info.HasRange);
         WriteNumber(ref writer, info.Version);
+        WriteNumber(ref writer, info.Hash);
     }
 
     public static void Write(ref MessagePackWriter writer, StreamRange range)
@@ -32,6 +33,7 @@ internal static class StreamFields
         {
             HasRange = reader.ReadBoolean(),
             Version = reader.TryReadNil() ? null : reader.ReadInt64(),
+            Hash = reader.TryReadNil() ? null : reader.ReadInt64(),
         };
         Skip(ref reader, unknown);
         return info;

@@ -46,6 +46,7 @@ internal static class ExtensionKey
     public const int HeldLimits = 18;
     public const int Stream = 19;
     public const int Range = 20;
+    public const int Hashed = 21;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>

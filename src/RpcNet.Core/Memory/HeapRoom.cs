@@ -28,6 +28,9 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
     /// <summary>What calls can use even if the heap is nearly full.</summary>
     public long GuaranteedBytes { get; } = Math.Max(limit / 16, Math.Min(limit / 8, 24 << 20));
 
+    /// <summary>Whether two thirds of the heap's limit are free. Garbage counts as used, because this forces no collection.</summary>
+    public bool IsMostlyFree => measure() < limit / 3;
+
     private long NearlyFullBytes => limit - Math.Max(limit / 8, SmallestMargin);
 
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;

@@ -30,6 +30,9 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <summary>The first level: whether buffers should take no more than they need for their speed.</summary>
     public bool IsTight => Used >= Limit / 2;
 
+    /// <inheritdoc cref="HeapRoom.IsMostlyFree"/>
+    public bool IsHeapMostlyFree => heap.IsMostlyFree;
+
     /// <summary>Running calls and light callers need the last quarter.</summary>
     private long FixedLimit => heap.Bytes / 4 * 3;
 

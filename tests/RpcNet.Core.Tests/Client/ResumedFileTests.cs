@@ -88,6 +88,17 @@ public sealed class ResumedFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Log_ThatGrowsBetweenManyBreaks_Arrives()
+    {
+        Copy[] copies = [.. Enumerable.Range(1, 8).Select(i => new Copy(_first[..(Size - 8 + i)], i, i * 40_000))];
+
+        // A resumed call opens each later copy twice.
+        var bytes = await DownloadAsync(Source.File, [.. copies.SelectMany(static copy => new[] { copy, copy }).Skip(1)]);
+
+        Assert.Equal(_first[Start..], bytes);
+    }
+
+    [Fact]
     public async Task File_WithoutAHandle_IsSent()
     {
         using var store = IsolatedStorageFile.GetUserStoreForAssembly();

@@ -203,6 +203,9 @@ public abstract partial class CallSuite
         Assert.Equal(RpcStatusCode.Internal, (await FaultAsync(() => cut.CopyToAsync(Stream.Null, token))).Status);
         Blobs.Put = content => content.CopyToAsync(Stream.Null, token);
         await Assert.ThrowsAsync<EndOfStreamException>(() => blobs.PutAsync(new RpcFile(Unseekable(), length: 6), token));
+        Blobs.Get = static _ => Unseekable();
+        await using var received = await blobs.GetAsync(token);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => blobs.PutAsync(new RpcFile(new RpcFile(received, length: 6)), token));
 
         Blobs.Get = static _ => new RpcFile(Stream.Null, new string('a', 10_000));
         Assert.Equal(RpcStatusCode.ResourceExhausted, (await FaultAsync(() => blobs.GetAsync(token))).Status);

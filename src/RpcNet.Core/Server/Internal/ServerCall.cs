@@ -94,6 +94,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         SlotTerms = SlotTerms.Read(extension, frame.Header.Flags);
         InputInfo = extension.Stream;
         Range = extension.Range;
+        HashedBytes = extension.HashedBytes;
         Admission.HeldLimits = extension.HeldLimits;
         _requestFlags = frame.Header.Flags;
         NoteArrival(Parts.Dispatcher.Time);

@@ -39,6 +39,8 @@ public interface IArchive
     [RpcMethod(ReadOnly = true)]
     Task<Stream> OpenSecretAsync(CancellationToken cancellationToken = default);
 
+    Task<Stream> RenderAsync(CancellationToken cancellationToken = default);
+
     [RpcMethod(Idempotent = true)]
     Task DeleteAsync(CancellationToken cancellationToken = default);
 
@@ -126,6 +128,9 @@ internal sealed class Archive(Stacks stacks, IRpcContextAccessor calls, IService
     [Authorize("Office")]
     public Task<Stream> OpenSecretAsync(CancellationToken cancellationToken) =>
         Task.FromResult<Stream>(new RpcFile(new MemoryStream(new byte[10]), "secret"));
+
+    [RpcConcurrencyLimit(1)]
+    public Task<Stream> RenderAsync(CancellationToken cancellationToken) => Task.FromResult(stacks.Open());
 
     public Task DeleteAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

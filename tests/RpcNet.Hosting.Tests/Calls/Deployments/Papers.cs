@@ -115,7 +115,7 @@ internal sealed class Papers(Desk desk, Replica replica, TimeProvider time) : IP
     public async Task<Stream> PrintAsync(Order order, CancellationToken cancellationToken)
     {
         await StampAsync(order, cancellationToken);
-        return order.Logo is [var mebibytes] ? new MemoryStream(new byte[mebibytes << 20]) : ScriptedStream.Stalling(100_000);
+        return ScriptedStream.Stalling(100_000);
     }
 
     [RpcConcurrencyLimit(1)]

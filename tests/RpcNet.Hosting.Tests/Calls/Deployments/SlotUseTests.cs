@@ -82,22 +82,6 @@ public sealed class SlotUseTests : TargetTests
     }
 
     [Fact]
-    public async Task StreamResults_InMemory_KeepTheirSlotAboveHalfOfTheBudget()
-    {
-        await using var d = await _desk.StartAsync(
-            1, static rpc => rpc.Services.Configure<RpcNetOptions>(static o => o.MemoryBudgetBytes = 100 << 20));
-        var calls = Enumerable.Range(0, 3).Select(_ => d.Channel(TargetKind.Address).CreateClient<IPapers>())
-            .Select(client => d.Cluster.RunAsync(() => client.PrintAsync(new Order(1, Logo: [30])))).ToList();
-
-        await d.AdvanceAsync(10);
-        var results = calls.FindAll(static call => call.IsCompleted);
-        Assert.Equal(2, results.Count);
-
-        results.ForEach(static call => call.Result.Dispose());
-        (await d.FinishAsync(calls.Except(results).Single())).Dispose();
-    }
-
-    [Fact]
     public async Task StreamResults_WhileMemoryIsTight_KeepTheirSlot()
     {
         await using var d = await _desk.StartAsync(

@@ -72,8 +72,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         ResumePoint<TRequest, TInput, TOutput>? point = null;
         var isResumableFile = method.Resume is not null && typeof(TOutput) == typeof(RpcStreamChunk);
         var file = isResumableFile ? new ResumedFile(needsOneVersion: call.Options is { Range.NeedsOneVersion: true }) : null;
-        var stream = new ResponseStream(
-            call, file, a => a.Subchannel.InvokeStreaming(method, ChooseRequest(point, file), items, call.SetupOf(a), token));
+        var stream = new ResponseStream(call, file, attempt =>
+        {
+            var setup = call.SetupOf(attempt) with { HashedBytes = file?.BytesToCompare ?? 0 };
+            return attempt.Subchannel.InvokeStreaming(method, ChooseRequest(point, setup), items, setup, token);
+        });
         var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
         using var guard = openCalls is null ? null : new CallTracker.StreamGuard(call.Tracker);
         call.Tracker.Begin(openCalls);
@@ -124,14 +127,14 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
     }
 
-    private TRequest ChooseRequest(ResumePoint<TRequest, TInput, TOutput>? point, ResumedFile? file)
+    private TRequest ChooseRequest(ResumePoint<TRequest, TInput, TOutput>? point, in CallSetup setup)
     {
         if (point is null)
         {
             return request;
         }
 
-        return file is { MustCompare: true } ? point.First : point.Request;
+        return setup.HashedBytes > 0 ? point.First : point.Request;
     }
 
     private sealed class CommittingInput(IAsyncEnumerable<TInput> source, ClientCall call) : IAsyncEnumerable<TInput>
@@ -214,19 +217,20 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 return AttemptResult<bool>.Of(ticket);
             }
 
-            if (file is null || !hasItem)
+            if (file is null || !hasItem || Items.Current.Value is not RpcStreamChunk first)
             {
                 return new(hasItem);
             }
 
-            var chunks = (IAsyncEnumerator<AttemptResult<RpcStreamChunk>>)Items;
-            if (!file.TryBegin(chunks.Current.Value.Info))
+            if (!file.TryBegin(first.Info))
             {
                 // The request that has just run has used up the attempt's ticket.
                 return await ReadFirstAsync(attempt with { Slot = null }).ConfigureAwait(false);
             }
 
-            return new(Server is null || await file.SkipAsync(chunks).ConfigureAwait(false));
+            // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
+            var isEmptyStart = Server is not null && first.Bytes.IsEmpty;
+            return new(!isEmptyStart || await Items.MoveNextAsync().ConfigureAwait(false));
         }
     }
 }

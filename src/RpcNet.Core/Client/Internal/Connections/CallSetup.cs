@@ -34,6 +34,9 @@ internal readonly record struct CallSetup(ICallOwner Owner, CallDeadline Deadlin
     /// <inheritdoc cref="RpcCallOptions.Range"/>
     public StreamRange? Range { get; init; }
 
+    /// <summary>How many bytes at the start of a Stream result the server should replace with their hash.</summary>
+    public long HashedBytes { get; init; }
+
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)

@@ -48,6 +48,7 @@ internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOp
             HeldLimits = setup.Owner.HeldLimits,
             Stream = setup.Stream,
             Range = setup.Range,
+            HashedBytes = setup.HashedBytes,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = isInLane ? null : method.FullName,
         };

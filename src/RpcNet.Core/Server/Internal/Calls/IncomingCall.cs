@@ -81,6 +81,9 @@ internal abstract class IncomingCall
     /// <inheritdoc cref="RpcCallOptions.Range"/>
     public StreamRange? Range { get; protected set; }
 
+    /// <summary>How many bytes at the start of a Stream result the caller has. It wants only their hash.</summary>
+    public long HashedBytes { get; protected set; }
+
     /// <summary>Whether an RpcNet client has begun to send the call's input, so that it can't send the call again.</summary>
     public virtual bool HasSentInput => false;
 

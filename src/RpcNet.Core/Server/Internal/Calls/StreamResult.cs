@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using RpcNet.Queues;
 
@@ -6,6 +7,8 @@ namespace RpcNet.Server.Internal;
 /// <summary>What a server does when a handler has returned a Stream, which the first chunk tells.</summary>
 internal static class StreamResult
 {
+    private static readonly StreamInfo Unknown = new(Length: null, Name: null, ContentType: null);
+
     public static async IAsyncEnumerable<RpcStreamChunk> SendAsync(
         IncomingCall call,
         IAsyncEnumerable<RpcStreamChunk> chunks,
@@ -20,6 +23,12 @@ internal static class StreamResult
                 isFirst = false;
                 FreeSlot(call, chunk.Source);
                 chunk.Info = Describe(call, chunk.Source, canResume);
+                if (canResume && call.HashedBytes > 0 && chunk.Source is { } source)
+                {
+                    var hash = new XxHash3();
+                    await source.SkipAsync(call.HashedBytes, hash.Append, cancellationToken).ConfigureAwait(false);
+                    chunk.Info = (chunk.Info ?? Unknown) with { Hash = (long)hash.GetCurrentHashAsUInt64() };
+                }
             }
 
             yield return chunk;
@@ -31,15 +40,13 @@ internal static class StreamResult
     {
         if (call.Admission.Grant is not null)
         {
-            // The other half is for the calls that would otherwise be refused.
-            var bytes = source?.BytesInMemory ?? 0;
+            // A stream doesn't say how much memory it holds, so only the heap itself can tell.
             var budget = call.Memory.Budget;
-            if (budget.Used + bytes > budget.Limit / 2)
+            var mayFillHeap = source is not { IsExternal: true } && !budget.IsHeapMostlyFree;
+            if (mayFillHeap || budget.IsTight)
             {
                 return;
             }
-
-            call.Memory.Add(bytes);
         }
 
         call.Admission.Owner!.FreeSlot(call, fault: null);
@@ -57,12 +64,6 @@ internal static class StreamResult
         var metadata = call.Context!.ResponseMetadataOrNull;
         var stated = metadata?["etag"] ?? metadata?["last-modified"];
         var version = stated is null ? source?.FindVersion() : SlotSettings.HashOf(stated);
-        if (version is null)
-        {
-            return info;
-        }
-
-        info ??= new StreamInfo(Length: null, Name: null, ContentType: null);
-        return info with { Version = version };
+        return version is null ? info : (info ?? Unknown) with { Version = version };
     }
 }
