@@ -32,8 +32,8 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
 
     public bool CanRepeat => _start is not null;
 
-    /// <summary>Whether the stream is known not to keep its bytes in this process.</summary>
-    public bool IsExternal => Unwrap(stream) is FileStream or ReceivedStream;
+    /// <summary>Any other stream may keep its bytes in memory, even the result of a call, whose handler can be in this process.</summary>
+    public bool IsFile => Unwrap(stream) is FileStream;
 
     /// <summary>Whether the application has given the length. A file's own length can change, or be a mere estimate.</summary>
     private bool HasStatedLength => _start is null && stream is RpcFile { HasStatedLength: true };
@@ -101,7 +101,7 @@ internal sealed class ChunkSource(Stream stream) : IAsyncEnumerable<RpcStreamChu
         _unsent = range.Count ?? long.MaxValue;
 
         // A file may grow while it's sent. Any other stream that exceeds its length has stated a wrong one, and must not be cut.
-        if (Unwrap(stream) is FileStream)
+        if (IsFile)
         {
             _unsent = Math.Min(_unsent, length - skip);
         }

@@ -61,7 +61,7 @@ internal sealed class ResumedFile(bool needsOneVersion)
     private static bool AreDifferent(long? earlier, long? later) => earlier is not null && later is not null && earlier != later;
 
     private static RpcFaultException CreateChangedFault() =>
-        new(RpcStatusCode.Aborted, "The Stream can't resume, because its server now has another version of the file.")
+        new(RpcStatusCode.Aborted, "The Stream can't resume, because its server may have another version of the file.")
         {
             Origin = FaultOrigin.Local,
         };

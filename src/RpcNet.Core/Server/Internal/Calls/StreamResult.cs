@@ -42,7 +42,7 @@ internal static class StreamResult
         {
             // A stream doesn't say how much memory it holds, so only the heap itself can tell.
             var budget = call.Memory.Budget;
-            var mayFillHeap = source is not { IsExternal: true } && !budget.IsHeapMostlyFree;
+            var mayFillHeap = source is not { IsFile: true } && !budget.IsHeapMostlyFree;
             if (mayFillHeap || budget.IsTight)
             {
                 return;
