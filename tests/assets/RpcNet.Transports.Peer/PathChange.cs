@@ -43,7 +43,8 @@ internal static class PathChange
         foreach (var part in isCold ? [] : engine.Split('+'))
         {
             await using var warmUp = new RpcChannel(Engines.Create(part), options);
-            await warmUp.CreateClient<ISizes>().ExchangeAsync([], 0);
+            var untilCompiled = new RpcCallOptions { WaitForReady = true, Timeout = TimeSpan.FromSeconds(60) };
+            await warmUp.CreateClient<ISizes>(untilCompiled).ExchangeAsync([], 0);
         }
 
         await using var channel = new RpcChannel(Engines.Create(engine), options);
