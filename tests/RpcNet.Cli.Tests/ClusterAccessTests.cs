@@ -56,7 +56,12 @@ public sealed class ClusterAccessTests : IAsyncLifetime
     public async Task Caller_CanNeitherWatchNorControlTheCluster_AndLearnsWhatIsMissing()
     {
         var address = await StartClusterAsync();
-        foreach (var arguments in (string[][])[["members"], ["top", "--once"], ["events"], ["drain", "worker"], ["evict", "worker"], ["tag", "worker", "role=none"]])
+        string[][] commands =
+        [
+            ["members"], ["top", "--once"], ["calls"], ["events"],
+            ["drain", "worker"], ["evict", "worker"], ["tag", "worker", "role=none"], ["cancel", "worker", "1"],
+        ];
+        foreach (var arguments in commands)
         {
             var refused = await RunAsync("web", [.. arguments, "--cluster", address]);
             Assert.Equal(64 + (int)RpcStatusCode.PermissionDenied, refused.Code);
@@ -91,6 +96,8 @@ public sealed class ClusterAccessTests : IAsyncLifetime
 
         Assert.Equal(64 + (int)RpcStatusCode.PermissionDenied, (await RunAsync("other", "members", "--cluster", address)).Code);
         Assert.Equal(64 + (int)RpcStatusCode.PermissionDenied, (await RunAsync("web", "drain", "worker", "--cluster", address)).Code);
+        Assert.Equal(0, (await RunAsync("web", "calls", "--cluster", address)).Code);
+        Assert.Equal(64 + (int)RpcStatusCode.PermissionDenied, (await RunAsync("web", "cancel", "worker", "1", "--cluster", address)).Code);
     }
 
     [Theory(Timeout = 60_000)]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Balancing;
@@ -151,22 +152,15 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
 
         await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:role=worker");
         var echo = channel.CreateClient<IEcho>().WithTimeout(TimeSpan.FromMilliseconds(90));
-        var top = Tool.RunAsync("top", "--once", "--cluster", Address);
-        while (!top.IsCompleted)
-        {
-            await Assert.ThrowsAsync<RpcFaultException>(async () => await echo.EchoAsync("x", Token));
-            await Task.WhenAny(top, Task.Delay(20, Token));
-        }
+        await Assert.ThrowsAsync<RpcFaultException>(async () => await echo.EchoAsync("x", Token));
 
-        var lines = (await top).Output.Split(Environment.NewLine);
+        var lines = (await Tool.RunAsync("top", "--once", "--cluster", Address)).Output.Split(Environment.NewLine);
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', lines));
         Assert.EndsWith("Cluster rpcnet (Development), as front sees it", lines[0], StringComparison.Ordinal);
         Assert.StartsWith("PROBLEM  Calls of test.v1.Echo/Echo from front to cluster:role=worker failed with Unavailable", lines[1], StringComparison.Ordinal);
         Assert.Contains("PROBLEM  No member with the role worker takes calls: worker-a is draining and worker-b is draining", lines);
-
-        // The test's own call can be under way when the member counts its calls.
         Assert.Matches(
-            @"calls/s, 100 % fail(, 1 running|, \d running, 1 waiting)?\. Servers: 0 calls/s\. 3 members, 2 draining$",
+            @"calls/s, 100 % fail\. Servers: 0 calls/s\. 3 members, 2 draining$",
             Assert.Single(lines, static l => l.StartsWith("Callers: ", StringComparison.Ordinal)));
         Assert.Contains("Callers outside the cluster aren't measured", lines);
     }
@@ -245,26 +239,37 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         await CrashAsync("worker-b");
         await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:role=worker");
         var echo = channel.CreateClient<IEcho>();
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var calling = CallUntilAsync(echo, ended.Token);
+        await echo.EchoAsync("x", Token);
+        await Assert.ThrowsAsync<RpcFaultException>(async () => await echo.EchoAsync("missing", Token));
         var result = await Tool.RunAsync("top", "--once", "--cluster", Address);
-        await ended.CancelAsync();
-        await calling;
         Assert.Equal((0, ""), (result.Code, result.Errors));
         Assert.Matches(@"FAILED  worker-b at \S+, since \d\d:\d\d:\d\d \(\d+ s\)", result.Output);
         Assert.Matches(@"worker-a\s+alive\s+[\d.]+\s+100 %\s+[\d.]+\s+[\d.]+ ms", result.Output);
         Assert.Matches(@"worker-a\s+alive.* \d+/\d+ MiB", result.Output);
         Assert.Matches(@"test.v1.Echo/Echo\s+[\d.]+\s+[\d.]+\s.*\d+ NotFound", result.Output);
+    }
 
-        static async Task CallUntilAsync(IEcho echo, CancellationToken token)
-        {
-            while (!token.IsCancellationRequested)
-            {
-                await echo.EchoAsync("x", Token);
-                await Assert.ThrowsAsync<RpcFaultException>(async () => await echo.EchoAsync("missing", Token));
-                await Task.Delay(5, CancellationToken.None);
-            }
-        }
+    [Fact(Timeout = 60_000)]
+    public async Task Calls_ShowsAStuckCall_AndItsFailureAfterCancel()
+    {
+        await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create(_members["worker-b"].Address);
+        var stuck = channel.CreateClient<IEcho>().WithTimeout(TimeSpan.FromMinutes(1)).EchoAsync("secret", Token).AsTask();
+        await Eventually.True(() => !_gate.Entered.IsEmpty, "the handler has started");
+
+        var listed = await Tool.RunAsync("calls", "--cluster", Address);
+        var row = Regex.Match(listed.Output, @"\d+ s\s+worker-b\s+(\w{8})\s+test.v1.Echo/Echo\s+running\s.*\sdirector");
+        Assert.True(row.Success, listed.ToString());
+        Assert.DoesNotContain("secret", listed.Output, StringComparison.Ordinal);
+        var id = row.Groups[1].Value;
+        var cancelled = await Tool.RunAsync("cancel", "worker-b", id, "--cluster", Address);
+
+        Assert.StartsWith($"worker-b has cancelled the call {id} of test.v1.Echo/Echo", cancelled.Output, StringComparison.Ordinal);
+        Assert.Equal(RpcStatusCode.Cancelled, (await Assert.ThrowsAsync<RpcFaultException>(() => stuck)).Status);
+        var json = JsonElement.Parse((await Tool.RunAsync("calls", "--json", "--cluster", _members["worker-a"].Address)).Output);
+        var failure = Assert.Single(json.GetProperty("failed").EnumerateArray());
+        Assert.Equal((id, "Cancelled"), (failure.GetProperty("id").GetString(), failure.GetProperty("status").GetString()));
+        Assert.Contains($"The call {id} at worker-b was cancelled by", (await Tool.RunAsync("events", "--cluster", Address)).Output, StringComparison.Ordinal);
+        Assert.Equal(64 + (int)RpcStatusCode.NotFound, (await Tool.RunAsync("cancel", "worker-b", id, "--cluster", Address)).Code);
     }
 
     [Fact(Timeout = 60_000)]

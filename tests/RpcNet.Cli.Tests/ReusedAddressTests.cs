@@ -32,5 +32,7 @@ public sealed class ReusedAddressTests
         public ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken) => default;
 
         public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) => default;
+
+        public ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken) => default;
     }
 }

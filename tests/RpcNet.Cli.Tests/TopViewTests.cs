@@ -70,10 +70,16 @@ public sealed class TopViewTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Top_WithACanary_ComparesTheSidesOfItsRoleOverAMinute()
+    public void Top_WithACanary_ComparesTheSidesOfItsRoleByTheirRates()
     {
         var served = View.Traffic!.Methods[0];
-        var good = served with { Member = "old", Calls = new() { [RpcStatusCode.Ok] = 589 }, Durations = new() { [40] = 589 } };
+        var good = served with
+        {
+            Member = "old",
+            Interval = 2 * served.Interval,
+            Calls = new() { [RpcStatusCode.Ok] = 1178 },
+            Durations = new() { [40] = 1178 },
+        };
         var update = View.Last with
         {
             Members =
@@ -84,13 +90,12 @@ public sealed class TopViewTests(ITestOutputHelper output)
             ],
             Traffic = new() { Methods = [served, good, good with { Member = "web" }] },
         };
-        var view = ((int[])[0, 40, 80])
-            .Aggregate(View, (last, second) => last.Apply(update with { Time = update.Time.AddSeconds(second) }));
+        var view = View.Apply(update);
 
         var lines = TopCommand.Describe(view, view.Traffic!, 200).Where(static l => l.StartsWith("docs: ", StringComparison.Ordinal));
 
         Assert.Equal(
-            ["docs: version=2 62 97 % 2.5 s 2.5 s 5.0 % 5 % 1 60 ResourceExhausted", "docs: stable 1178 0 % 1.2 ms 1.2 ms 95 % 1"],
+            ["docs: version=2 31 97 % 2.5 s 2.5 s 5.0 % 5 % 1 30 ResourceExhausted", "docs: stable 1178 0 % 1.2 ms 1.2 ms 95 % 1"],
             lines.Select(static l => string.Join(' ', l.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
     }
 

@@ -2,7 +2,7 @@ using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Feed;
 
-/// <summary>The calls of an interval, added up in several ways.</summary>
+/// <summary>The recent calls, added up in several ways.</summary>
 internal sealed class PageTraffic(Traffic traffic)
 {
     public PageCalls Total => new(traffic.Methods);
@@ -24,12 +24,12 @@ internal sealed class PageCalls(IEnumerable<MethodTraffic> methods)
 {
     private readonly CallTotals _totals = new(methods);
 
-    public double Rate => Math.Round(_totals.Calls, 2);
+    public double Rate => Math.Round(_totals.Calls, 3);
 
-    public double Errors => Math.Round(_totals.Errors, 2);
+    public double Errors => Math.Round(_totals.Errors, 3);
 
     /// <summary>The errors that need action.</summary>
-    public double Alarms => Math.Round(_totals.Alarms, 2);
+    public double Alarms => Math.Round(_totals.Alarms, 3);
 
     public double? P50 => ToMilliseconds(_totals.Percentile(0.5));
 

@@ -26,4 +26,7 @@ internal sealed class ClusterAdmin(ClusterClient client) : IAdminService
 
     public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) =>
         new(client.CallAsync(service => service.SetTagsAsync(request, cancellationToken)));
+
+    public ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken) =>
+        new(client.CallAsync(service => service.CancelAsync(request with { OnBehalfOf = null }, cancellationToken)));
 }

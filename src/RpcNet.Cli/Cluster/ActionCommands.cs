@@ -7,7 +7,7 @@ namespace RpcNet.Cli.Cluster;
 /// <summary>The commands that change a member.</summary>
 internal static class ActionCommands
 {
-    public static IEnumerable<Command> Create() => [CreateDrain(), CreateEvict(), CreateTag()];
+    public static IEnumerable<Command> Create() => [CreateDrain(), CreateEvict(), CreateTag(), CreateCancel()];
 
     private static Command CreateDrain()
     {
@@ -56,6 +56,18 @@ internal static class ActionCommands
                 return new Change(
                     (service, node, token) => service.SetTagsAsync(request with { Member = node }, token), member => LastMemberWarning.LeavesRole(member, request));
             });
+    }
+
+    private static Command CreateCancel()
+    {
+        var call = new Argument<string>("CALL") { Description = "The call's id, as in 'rpcnet calls'." };
+        return Create(
+            "cancel",
+            "Cancels a call that a member is handling.",
+            [call],
+            result => new Change(
+                (service, node, token) => service.CancelAsync(new CancelRequest { Member = node, Call = result.GetValue(call)! }, token),
+                LeavesRole: null));
     }
 
     private static (string Key, string Value) Split(string tag) => tag.IndexOf('=', StringComparison.Ordinal) is var at and > 0

@@ -7,7 +7,8 @@ internal static class ClusterCommands
 {
     public static void AddTo(RootCommand root)
     {
-        foreach (var command in (Command[])[MembersCommand.Create(), TopCommand.Create(), EventsCommand.Create(), .. ActionCommands.Create()])
+        Command[] commands = [MembersCommand.Create(), TopCommand.Create(), CallsCommand.Create(), EventsCommand.Create(), .. ActionCommands.Create()];
+        foreach (var command in commands)
         {
             root.Subcommands.Add(command);
         }

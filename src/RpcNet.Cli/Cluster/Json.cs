@@ -2,8 +2,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using RpcNet.Cli.Commands;
-using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
+using RpcNet.Statistics;
 
 namespace RpcNet.Cli.Cluster;
 
@@ -78,7 +78,6 @@ internal static class Json
             view.Last.Time,
             InFlight = view.Members.Values.Where(static m => m.InFlight is not null).ToDictionary(static m => m.Id, static m => m.InFlight),
             Methods = traffic.Methods.Select(Of),
-            Samples = traffic.Samples.Select(static s => new { s.Time, s.Member, s.Method, Status = s.Status.ToString(), Ms = s.Duration.TotalMilliseconds, s.Caller }),
             Callers = traffic.Callers.Select(Of),
             traffic.UnmeasuredCallers,
             summary.Capacity,
@@ -91,6 +90,29 @@ internal static class Json
             Singletons = SingletonsOf(summary),
         };
     }
+
+    public static object Of(ClusterView view, CallLists calls) => new
+    {
+        view.Last.Time,
+        Running = calls.Running.Select(Of),
+        calls.RunningCount,
+        Failed = calls.Failed.Select(Of),
+        calls.Unlisted,
+    };
+
+    private static object Of(CallInfo c) => new
+    {
+        c.Id,
+        c.Member,
+        c.Method,
+        AgeSeconds = c.Age.TotalSeconds,
+        c.State,
+        Status = c.Status?.ToString(),
+        DurationMs = c.Duration?.TotalMilliseconds,
+        c.User,
+        c.Caller,
+        c.TraceId,
+    };
 
     private static object Of(MethodTraffic m) => new
     {

@@ -8,17 +8,20 @@ namespace RpcNet.Cli.Cluster;
 
 internal static class TopCommand
 {
+    /// <summary>A younger call may be gone before anybody can look at it.</summary>
+    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5);
+
     public static Command Create()
     {
         var options = new ClusterOptions();
-        var once = new Option<bool>("--once") { Description = "Measures for a second, prints the result and ends." };
+        var once = new Option<bool>("--once") { Description = "Prints the numbers once and ends." };
         var command = new Command("top", "Shows the calls of a cluster: what callers see, rates, errors and latencies by member and by method, and who is down.") { once };
         return options.AddTo(command).RunsAsync(async (result, console, token) =>
         {
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
             await using var closing = client.ConfigureAwait(false);
             var screen = new Screen(console);
-            var request = new WatchRequest { Traffic = true, Agents = true };
+            var request = new WatchRequest { Traffic = true, Agents = true, Calls = 1 };
             await foreach (var view in client.FollowAsync(request, token).ConfigureAwait(false))
             {
                 if (view.Last.Traffic is not { } traffic)
@@ -57,6 +60,7 @@ internal static class TopCommand
                 .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, "
                     + $"since {Words.Clock(down.Since)} ({Words.For(now - down.Since)})"),
             $"{summary.Calls}. {summary.Members}",
+            DescribeOldest(view, traffic),
             summary.RoleCounts,
             summary.Holders,
             .. summary.Unmeasured?.Split(". ") ?? [],
@@ -69,9 +73,13 @@ internal static class TopCommand
         return lines.OfType<string>();
     }
 
+    private static string? DescribeOldest(ClusterView view, Traffic traffic) => traffic.Calls?.Running is [var call, ..] && call.Age >= LongCall
+        ? $"Oldest call: {call.Method} at {view.GetName(call.Member)}, for {Words.For(call.Age)}. See 'rpcnet calls'"
+        : null;
+
     private static Table BySide(ClusterSummary summary)
     {
-        var table = new Table("CANARY, LAST MINUTE", "CALLS", "FAILED", "P50", "P99", "SHARE", "WANTED", "MEMBERS", "ERRORS");
+        var table = new Table("CANARY", "CALLS", "FAILED", "P50", "P99", "SHARE", "WANTED", "MEMBERS", "ERRORS");
         foreach (var s in summary.Canary)
         {
             table.Add(
@@ -101,14 +109,21 @@ internal static class TopCommand
     private static Table ByMember(ClusterView view, Traffic traffic)
     {
         var (total, byMember) = (new CallTotals(traffic.Methods).Calls, traffic.Methods.ToLookup(static m => m.Member, StringComparer.Ordinal));
-        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT", "ROLE", "MEMORY");
+        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT", "OVER", "ROLE", "MEMORY");
         foreach (var (member, row) in view.Members.Values.Where(static m => m.State != MemberState.Failed).Select(m => (Member: m, Row: new CallTotals(byMember[m.Id])))
             .OrderByDescending(static m => m.Row.Calls).ThenBy(static m => m.Member.Name, StringComparer.Ordinal))
         {
             var share = total == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{100 * row.Calls / total:0} %");
+            if (member.Problem is not null)
+            {
+                // Its last numbers are old.
+                table.Add(member.Name, Words.StateOf(member), "?", null, "?", null, null, "?", null, MemberConditions.RoleOf(member.Tags), null);
+                continue;
+            }
+
             table.Add(
                 member.Name, Words.StateOf(member), Words.Rate(row.Calls), share, Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99),
-                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?", MemberConditions.RoleOf(member.Tags),
+                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?", Window(row), MemberConditions.RoleOf(member.Tags),
                 member.Memory is { } memory ? $"{memory.UsedMiB}/{memory.BudgetMiB} MiB" : null);
         }
 
@@ -118,17 +133,19 @@ internal static class TopCommand
     /// <summary>Served calls have no target, so their table has no such column.</summary>
     private static Table ByMethod(List<MethodTraffic> rows)
     {
-        var table = new Table("MEMBERS CALL", "METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "RUNNING", "WAITING", "ERRORS");
+        var table = new Table("MEMBERS CALL", "METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "RUNNING", "WAITING", "OVER", "ERRORS");
         foreach (var (key, row) in rows.GroupBy(static m => (m.Target, m.Method)).Select(static g => (g.Key, Row: new CallTotals(g)))
             .OrderByDescending(static m => m.Row.Alarms).ThenByDescending(static m => m.Row.Calls))
         {
             table.Add(
                 key.Target, key.Method, Words.Rate(row.Calls), Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99),
-                UnlessZero(row.Running), UnlessZero(row.Waiting), row.Statuses);
+                UnlessZero(row.Running), UnlessZero(row.Waiting), Window(row), row.Statuses);
         }
 
         return table;
     }
+
+    private static string? Window(CallTotals row) => row.Window is { } time ? Words.For(time) : null;
 
     private static string? UnlessZero(int calls) => calls == 0 ? null : $"{calls}";
 

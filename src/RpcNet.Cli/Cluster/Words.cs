@@ -31,14 +31,7 @@ internal static class Words
     /// <summary>A duration in its largest unit, such as "14 min".</summary>
     public static string For(TimeSpan time) => Wording.For(time);
 
-    /// <summary>A duration with at most three digits, such as "0.18 ms" or "2.5 s".</summary>
-    public static string? Latency(TimeSpan? time) => time?.TotalMilliseconds switch
-    {
-        null => null,
-        < 999.5 and var ms => Number(ms, "ms", ms < 1 ? "0.00" : ms < 10 ? "0.0" : "0"),
-        < 10_000 and var ms => Number(ms / 1000, "s", "0.0"),
-        _ => For(time!.Value),
-    };
+    public static string? Latency(TimeSpan? time) => time is { } value ? Wording.Latency(value) : null;
 
     public static string Tags(IEnumerable<KeyValuePair<string, string>> tags) =>
         string.Join(' ', tags.OrderBy(static t => t.Key, StringComparer.Ordinal).Select(static t => $"{t.Key}={t.Value}"));
@@ -46,7 +39,4 @@ internal static class Words
     public static string Clock(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 
     public static string Rate(double perSecond) => CallTotals.FormatRate(perSecond);
-
-    private static string Number(double value, string unit, string format = "0") =>
-        $"{value.ToString(format, CultureInfo.InvariantCulture)} {unit}";
 }

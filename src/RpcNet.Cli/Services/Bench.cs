@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using RpcNet.Diagnostics;
+using RpcNet.Statistics;
 
 namespace RpcNet.Cli.Services;
 

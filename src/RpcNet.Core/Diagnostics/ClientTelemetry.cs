@@ -17,13 +17,11 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
     private readonly RpcPeer? _address = address is null ? null : RpcPeer.From(address);
     private OpenCalls.Row? _lastRow;
 
-    /// <summary>Whether anything listens. Otherwise calls must bypass this class, which allocates.</summary>
-    public bool IsEnabled => RpcTelemetry.IsClientEnabled || host?.OutgoingCalls is not null;
-
-    /// <summary>Returns null if the method's open calls aren't counted.</summary>
+    /// <summary>Returns null if the method's calls aren't counted.</summary>
     public OpenCalls.Row? FindOpenCalls(RpcMethod method)
     {
-        if (host?.OpenCalls is not { } calls)
+        // The timestamps of a channel with its own clock would mean nothing to the host.
+        if (host?.OpenCalls is not { } calls || calls.Time != time)
         {
             return null;
         }
@@ -102,7 +100,7 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
     public CallWait? StartWait(RpcMethod method) =>
         BuiltInServices.Contains(method) ? null : new CallWait(method, isAtClient: true, time, logger);
 
-    /// <summary>Starts a span, whose activity becomes the current one. Returns null if only the host counts calls.</summary>
+    /// <summary>Starts a span, whose activity becomes the current one. Returns null if nothing listens any more.</summary>
     public ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
         ? new ClientSpan(RpcTelemetry.StartClient(method, _address ?? new RpcPeer(target, Port: null), logger)) { Server = address as IPEndPoint }
         : null;
@@ -114,12 +112,6 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
             var server = _address ?? (span.Server is { } last ? RpcPeer.From(last) : new RpcPeer(target, Port: null));
             span.End(_address is null ? target : null);
             RpcTelemetry.EndClient(span.Activity, method, server, duration, error, logger);
-        }
-
-        if (host?.OutgoingCalls is { } observer && !BuiltInServices.Contains(method))
-        {
-            var latency = RpcTelemetry.IsRefusal(error) ? (TimeSpan?)null : duration;
-            observer.OnCallEnded(target, method, latency, RpcTelemetry.StatusOf(error), error);
         }
     }
 }

@@ -30,9 +30,6 @@ internal sealed class LocalHost
     /// <summary>The name of the host's cluster. Set with <see cref="MemberId"/>.</summary>
     public string? ClusterName { get; set; }
 
-    /// <summary>Measures the calls of the host's channels; null while nobody watches them.</summary>
-    public IOutgoingCallObserver? OutgoingCalls { get; set; }
-
     /// <summary>Null outside a cluster.</summary>
     public OpenCalls? OpenCalls { get; init; }
 

@@ -20,17 +20,21 @@ internal sealed record WatchRequest
     [Key(2)]
     public bool Events { get; init; }
 
-    /// <summary>Whether to measure calls. The first message has none yet, so this needs <see cref="Follow"/>.</summary>
+    /// <summary>Whether to send the recent calls. The first message may have none yet, so this needs <see cref="Follow"/>.</summary>
     [Key(3)]
     public bool Traffic { get; init; }
 
     /// <summary>Whether to send the agents. There can be thousands.</summary>
     [Key(4)]
     public bool Agents { get; init; }
+
+    /// <summary>The most running calls, and the most failures, to list with the <see cref="Traffic"/>.</summary>
+    [Key(5)]
+    public int Calls { get; init; }
 }
 
 /// <summary>
-/// What is new since the last message. The first one has everything, except <see cref="Traffic"/>. <see cref="ClusterView"/> adds them up.
+/// What is new since the last message. The first one has all members. <see cref="ClusterView"/> adds them up.
 /// </summary>
 internal sealed record ClusterUpdate
 {
@@ -57,7 +61,7 @@ internal sealed record ClusterUpdate
     [Key(5)]
     public List<AdminEvent> Events { get; init; } = [];
 
-    /// <summary>The calls since the last message that had them; null if the members haven't been asked again since.</summary>
+    /// <summary>The recent calls; null if the members haven't been asked again since the last message.</summary>
     [Key(6)]
     public Traffic? Traffic { get; init; }
 
@@ -193,7 +197,12 @@ internal sealed record LoadInfo(
     [property: Key(1)] int InFlight,
     [property: Key(2)] int Waiting,
     [property: Key(3)] int? Slots,
-    [property: Key(4)] bool IsOverloaded);
+    [property: Key(4)] bool IsOverloaded)
+{
+    /// <summary>The name of the stated limit. All methods with this name share its <see cref="Slots"/>.</summary>
+    [Key(5)]
+    public string? Limit { get; init; }
+}
 
 /// <summary>The use of a memory budget. Whole mebibytes keep small changes from causing updates.</summary>
 internal sealed record MemoryInfo([property: Key(0)] long UsedMiB, [property: Key(1)] long BudgetMiB);
@@ -219,14 +228,15 @@ internal sealed record SingletonInfo
     public string? Problem { get; init; }
 }
 
-/// <summary>The calls that ended in an interval, and the numbers of those that go on.</summary>
+/// <summary>The calls that have ended recently, and those that go on. Each message replaces the last.</summary>
 internal sealed record Traffic
 {
     /// <summary>A row for each method of each member that was called.</summary>
     [Key(0)]
     public List<MethodTraffic> Methods { get; init; } = [];
 
-    /// <summary>Some of the calls, with the failed ones first.</summary>
+
+    /// <inheritdoc cref="CallSample"/>
     [Key(1)]
     public List<CallSample> Samples { get; init; } = [];
 
@@ -237,6 +247,10 @@ internal sealed record Traffic
     /// <summary>The ids of the live members whose own calls <see cref="Callers"/> lacks.</summary>
     [Key(3)]
     public List<string>? UnmeasuredCallers { get; init; }
+
+    /// <summary>Null unless the watcher asks for them, and if the observer has 0.6.</summary>
+    [Key(4)]
+    public CallLists? Calls { get; init; }
 }
 
 /// <summary>The calls of one method at one member.</summary>
@@ -249,7 +263,7 @@ internal sealed record MethodTraffic
     [Key(1)]
     public required string Method { get; init; }
 
-    /// <summary>The time in which the calls ended.</summary>
+    /// <summary>The time in which the calls ended. Each row has its own, which fits its rate.</summary>
     [Key(2)]
     public TimeSpan Interval { get; init; }
 
@@ -257,7 +271,7 @@ internal sealed record MethodTraffic
     [Key(3)]
     public Dictionary<RpcStatusCode, long> Calls { get; init; } = [];
 
-    /// <summary>The calls by their duration. The keys are the buckets of a <see cref="RpcNet.Diagnostics.DurationHistogram"/>.</summary>
+    /// <summary>The calls by their duration. The keys are the buckets of a <see cref="RpcNet.Statistics.DurationHistogram"/>.</summary>
     [Key(4)]
     public Dictionary<int, long> Durations { get; init; } = [];
 
@@ -284,30 +298,30 @@ internal sealed record MethodTraffic
     /// <summary>How many calls got the status Cancelled although their callers still waited.</summary>
     [Key(10)]
     public long CancelledByServer { get; init; }
+
+    /// <summary>How long ago one of the calls last failed in a way that needs action; null if none has, or nobody knows.</summary>
+    [Key(11)]
+    public TimeSpan? SinceAlarm { get; init; }
+
+    /// <summary><see cref="Refused"/> by status; null for none, and if the member has 0.6.</summary>
+    [Key(12)]
+    public Dictionary<RpcStatusCode, long>? Refusals { get; init; }
+
+    /// <summary>Returns the row without its refused calls; null if nobody knows which those are.</summary>
+    public MethodTraffic? WithoutRefusals()
+    {
+        if (Refusals is null)
+        {
+            return Refused == 0 ? this : null;
+        }
+
+        var calls = Calls.Select(c => KeyValuePair.Create(c.Key, c.Value - Refusals.GetValueOrDefault(c.Key))).Where(static c => c.Value > 0);
+        return this with { Calls = calls.ToDictionary(), Refused = 0, Refusals = null };
+    }
 }
 
-/// <summary>A call that has ended, without its contents.</summary>
-internal sealed record CallSample
-{
-    [Key(0)]
-    public DateTimeOffset Time { get; init; }
-
-    [Key(1)]
-    public required string Member { get; init; }
-
-    [Key(2)]
-    public required string Method { get; init; }
-
-    [Key(3)]
-    public RpcStatusCode Status { get; init; }
-
-    [Key(4)]
-    public TimeSpan Duration { get; init; }
-
-    /// <summary>The caller's address.</summary>
-    [Key(5)]
-    public string? Caller { get; init; }
-}
+/// <summary>Only 0.6 sends and reads samples. It can't read a message that lacks their list.</summary>
+internal sealed record CallSample([property: Key(0)] DateTimeOffset Time);
 
 /// <summary>Something that happened in the cluster.</summary>
 internal sealed record AdminEvent
@@ -354,7 +368,7 @@ internal enum AdminEventKind
     /// <summary>A member sends calls to another one again.</summary>
     Returned = 10,
 
-    /// <summary>Somebody drained, evicted or tagged a member.</summary>
+    /// <summary>Somebody drained, evicted or tagged a member, or cancelled one of its calls.</summary>
     Action = 11,
 
     /// <summary>A method of a member is overloaded, or has begun to refuse calls for lack of room.</summary>

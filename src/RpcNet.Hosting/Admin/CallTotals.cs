@@ -1,5 +1,5 @@
 using System.Globalization;
-using RpcNet.Diagnostics;
+using RpcNet.Statistics;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -10,7 +10,13 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     public double Calls => SumRates(static _ => true);
 
-    public double Errors => SumRates(IsError) + CancelledByServers;
+    /// <summary>How many calls the rates and the latencies are based on.</summary>
+    public long Count => _rows.Sum(static m => m.Calls.Values.Sum());
+
+    /// <summary>The longest time that a row covers; null if no call has ended.</summary>
+    public TimeSpan? Window => _rows.Where(static m => m.Calls.Count > 0).Max(static m => (TimeSpan?)m.Interval);
+
+    public double Errors => SumRates(CallStatuses.IsError) + CancelledByServers;
 
     /// <summary>The calls that their callers have cancelled.</summary>
     public double Cancelled => SumRates(static status => status == RpcStatusCode.Cancelled) - CancelledByServers;
@@ -31,11 +37,11 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
     public double Refused => _rows.Sum(static m => m.Refused / m.Interval.TotalSeconds);
 
     /// <summary>The errors that need action.</summary>
-    public double Alarms => SumRates(NeedsAction);
+    public double Alarms => SumRates(CallStatuses.NeedsAction);
 
     /// <summary>The number of failed calls by status, the most frequent first.</summary>
     public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls)
-        .Where(static c => IsError(c.Key))
+        .Where(static c => c.Key.IsError())
         .Concat(_rows.Where(static m => m.CancelledByServer > 0)
             .Select(static m => KeyValuePair.Create(RpcStatusCode.Cancelled, m.CancelledByServer)))
         .GroupBy(static c => c.Key, static c => c.Value).Select(static g => (Status: g.Key, Calls: g.Sum())).OrderByDescending(static f => f.Calls);
@@ -45,16 +51,14 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     private double CancelledByServers => _rows.Sum(static m => m.CancelledByServer / m.Interval.TotalSeconds);
 
-    /// <summary>Whether a status is always an error. A call that its caller has cancelled hasn't failed.</summary>
-    public static bool IsError(RpcStatusCode status) => status is not (RpcStatusCode.Ok or RpcStatusCode.Cancelled);
-
-    /// <summary>Whether a status means that the system failed. The others, such as NotFound, are an application's answers.</summary>
-    public static bool NeedsAction(RpcStatusCode status) => status is RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded
-        or RpcStatusCode.ResourceExhausted or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss;
-
     /// <summary>Formats a rate. One that isn't zero never looks like zero.</summary>
-    public static string FormatRate(double perSecond) =>
-        (perSecond is > 0 and < 0.1 ? 0.1 : perSecond).ToString(perSecond is 0 or >= 10 ? "0" : "0.0", CultureInfo.InvariantCulture);
+    public static string FormatRate(double perSecond) => perSecond switch
+    {
+        0 or >= 10 => perSecond.ToString("0", CultureInfo.InvariantCulture),
+        >= 0.1 => perSecond.ToString("0.0", CultureInfo.InvariantCulture),
+        >= 0.01 => perSecond.ToString("0.00", CultureInfo.InvariantCulture),
+        _ => Math.Max(perSecond, 0.001).ToString("0.000", CultureInfo.InvariantCulture),
+    };
 
     /// <summary>Formats a rate as a share of all calls. Rounding never makes it none or all.</summary>
     public string FormatShare(double rate) => (100 * rate / Calls) switch
@@ -63,7 +67,14 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
         var percent => string.Create(CultureInfo.InvariantCulture, $"{(rate < Calls ? Math.Min(percent, 99) : 100):0} %"),
     };
 
-    public TimeSpan? Percentile(double share) => DurationHistogram.From(_rows.SelectMany(static m => m.Durations)).Percentile(share);
+    /// <remarks>A row weighs by its rate. Otherwise the rare calls of a long window would count as much as the many of a short one.</remarks>
+    public TimeSpan? Percentile(double share)
+    {
+        var longest = Window ?? TimeSpan.Zero;
+        var buckets = _rows.SelectMany(
+            static m => m.Durations, (m, b) => KeyValuePair.Create(b.Key, (long)Math.Round(b.Value * (longest / m.Interval))));
+        return DurationHistogram.From(buckets).Percentile(share);
+    }
 
     private double SumRates(Func<RpcStatusCode, bool> counts) =>
         _rows.Sum(m => m.Calls.Where(c => counts(c.Key)).Sum(static c => c.Value) / m.Interval.TotalSeconds);

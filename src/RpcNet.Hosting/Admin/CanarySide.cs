@@ -1,6 +1,6 @@
 namespace RpcNet.Hosting.Admin;
 
-/// <summary>The canaries of a role, or its stable members, with the calls that they have served in the last minute.</summary>
+/// <summary>The canaries of a role, or its stable members, with the calls that they have served recently.</summary>
 internal sealed class CanarySide(string name, string? wanted, int members, CallTotals calls, CallTotals bothSides)
 {
     public string Name => name;
@@ -10,7 +10,7 @@ internal sealed class CanarySide(string name, string? wanted, int members, CallT
 
     public int Members => members;
 
-    public long Calls => (long)calls.Calls;
+    public long Calls => calls.Count;
 
     public double? SharePercent => bothSides.Calls > 0 ? 100 * calls.Calls / bothSides.Calls : null;
 

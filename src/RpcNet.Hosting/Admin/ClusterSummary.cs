@@ -11,12 +11,14 @@ internal sealed class ClusterSummary(ClusterView view)
 
     public IReadOnlyList<MethodCapacity> Capacity { get; } = MethodCapacity.FindAll(view);
 
-    public IReadOnlyList<CanarySide> Canary { get; } = view.Canaries.Describe(view.Members.Values);
+    public IReadOnlyList<CanarySide> Canary { get; } = Canaries.Describe(view);
 
     /// <summary>What needs action. What callers see comes first.</summary>
     public IEnumerable<string> Problems =>
     [
-        .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxProblemsOfAKind),
+        .. FailingCalls.DescribeMade(view).Take(MaxProblemsOfAKind),
+        .. FailingCalls.DescribeServed(view).Take(MaxProblemsOfAKind),
+        .. SlowMembers.Describe(view).Take(MaxProblemsOfAKind),
         .. Capacity.Where(static c => c.OverloadedAt.Count > 0).Select(static c => c.DescribeOverload()).Take(MaxProblemsOfAKind),
         .. view.Members.Values.Where(static m => m.Memory?.UsedMiB >= m.Memory?.BudgetMiB)
             .Select(static m => $"{m.Name} refuses large calls, because its memory budget is full")
@@ -56,6 +58,11 @@ internal sealed class ClusterSummary(ClusterView view)
             + $"{Wording.List(ids.Select(view.GetName).Order(StringComparer.Ordinal))} (no answer). Those calls show only if they reach a server",
         _ => "Callers outside the cluster aren't measured. Their calls show only if they reach a server",
     };
+
+    /// <summary>Says whose calls the lists of running and failed calls leave out; null if they're complete or weren't asked for.</summary>
+    public string? Unlisted => view.Traffic?.Calls?.Unlisted is [_, ..] ids
+        ? $"The calls of {Wording.List(ids.Select(view.GetName).Order(StringComparer.Ordinal))} are missing (no answer, or RpcNet 0.6)"
+        : null;
 
     private static string DescribeCallers(Traffic traffic) => traffic switch
     {

@@ -20,12 +20,8 @@ internal sealed record ClusterView
 
     public string? AgentProblem { get; init; }
 
-    /// <summary>The calls of the last interval; null before the members have been asked twice.</summary>
+    /// <summary>The recent calls; null until the members have reported them.</summary>
     public Traffic? Traffic { get; init; }
-
-    public FailingCalls Failing { get; init; } = FailingCalls.None;
-
-    public CanaryCalls Canaries { get; init; } = CanaryCalls.None;
 
     /// <summary>Returns a member's label, or its id if there's no label or no such member.</summary>
     public string GetName(string id) => Members.GetValueOrDefault(id)?.Name ?? id;
@@ -43,8 +39,6 @@ internal sealed record ClusterView
             AwayAgents = agents.Away ?? AwayAgents,
             AgentProblem = agents.Problem,
             Traffic = update.Traffic ?? Traffic,
-            Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,
-            Canaries = update.Traffic is { } traffic ? Canaries.Add(update.Time, members.Values, traffic.Methods) : Canaries,
         };
     }
 }

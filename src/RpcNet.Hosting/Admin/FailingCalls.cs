@@ -1,48 +1,48 @@
-using System.Collections.Immutable;
-using System.Globalization;
+using RpcNet.Statistics;
 
 namespace RpcNet.Hosting.Admin;
 
-/// <summary>
-/// The calls of members that have failed in a way that needs action. A rare call stays here between its failures, until it succeeds or a
-/// minute has passed.
-/// </summary>
-internal sealed class FailingCalls
+/// <summary>Describes the recent calls that have failed in a way that needs action.</summary>
+internal static class FailingCalls
 {
-    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
+    /// <summary>A failure is still news for this long, so its age isn't worth a word.</summary>
+    private static readonly TimeSpan JustNow = TimeSpan.FromSeconds(5);
 
-    private readonly ImmutableList<(DateTimeOffset Time, MethodTraffic Row)> _rows;
-
-    private FailingCalls(ImmutableList<(DateTimeOffset Time, MethodTraffic Row)> rows) => _rows = rows;
-
-    public static FailingCalls None { get; } = new([]);
-
-    /// <summary>Adds the calls of an interval.</summary>
-    public FailingCalls Add(DateTimeOffset now, IReadOnlyList<MethodTraffic> calls)
+    /// <summary>Returns a sentence for each target that members call.</summary>
+    public static IEnumerable<string> DescribeMade(ClusterView view)
     {
-        var called = calls.Where(HasOutcome).Select(static r => (r.Target, r.Method)).ToHashSet();
-        var failing = calls.Where(HasAlarms).Select(static r => (r.Target, r.Method)).ToHashSet();
-        return new(_rows.RemoveAll(r => now - r.Time > Retention || called.Contains((r.Row.Target, r.Row.Method)))
-            .AddRange(calls.Where(r => failing.Contains((r.Target, r.Method))).Select(r => (now, r))));
+        var methods = (view.Traffic?.Callers ?? []).GroupBy(static r => (r.Target, r.Method)).Where(static m => m.Any(HasAlarms));
+        foreach (var target in methods.SelectMany(static m => m).GroupBy(static r => r.Target).OrderBy(static t => t.Key, StringComparer.Ordinal))
+        {
+            var failed = target.Where(HasAlarms).OrderBy(static r => r.SinceAlarm).ToList();
+            var callers = List(failed.Select(r => view.GetName(r.Member)));
+            var text = $"Calls of {List(failed.Select(static r => r.Method))} from {callers} to {target.Key} {DescribeOutcome(target)}";
+            var reason = failed.Select(static r => r.Reason).FirstOrDefault(static r => r is not null);
+            yield return reason is null ? text : $"{text}. {reason.TrimEnd('.')}";
+        }
     }
 
-    /// <summary>Returns a sentence for each target.</summary>
-    public IEnumerable<string> Describe(DateTimeOffset now, Func<string, string> getName) =>
-        _rows.GroupBy(static r => r.Row.Target).OrderBy(static g => g.Key, StringComparer.Ordinal).Select(target =>
-        {
-            var totals = new CallTotals(target.Select(static r => r.Row));
-            var failed = target.OrderByDescending(static r => r.Time).Select(static r => r.Row).Where(HasAlarms).ToList();
-            var age = (now - target.Max(static r => r.Time)).TotalSeconds;
-            var text = $"Calls of {List(failed.Select(static r => r.Method))} from {List(failed.Select(r => getName(r.Member)))} to {target.Key} "
-                + $"failed with {totals.Failures.First(static f => CallTotals.NeedsAction(f.Status)).Status} ({totals.FormatShare(totals.Alarms)} of them"
-                + (age < 5 ? ")" : string.Create(CultureInfo.InvariantCulture, $", {age:0} s ago)"));
-            return failed.Select(static r => r.Reason).FirstOrDefault(static r => r is not null) is { } reason ? $"{text}. {reason.TrimEnd('.')}" : text;
-        });
+    /// <summary>Returns a sentence for each method whose handlers fail, whoever calls it.</summary>
+    /// <remarks>A refused call usually succeeds at another member, and overload has its own sentence.</remarks>
+    public static IEnumerable<string> DescribeServed(ClusterView view) => (view.Traffic?.Methods ?? [])
+        .Select(static r => r.WithoutRefusals())
+        .OfType<MethodTraffic>()
+        .Where(HasAlarms)
+        .GroupBy(static r => r.Method)
+        .OrderBy(static m => m.Key, StringComparer.Ordinal)
+        .Select(m => $"{m.Key} at {List(m.Select(r => view.GetName(r.Member)))} {DescribeOutcome(m)}");
 
-    /// <summary>Calls that go on, or that their callers have cancelled, don't show that a failure is over.</summary>
-    private static bool HasOutcome(MethodTraffic row) => row.Calls.Keys.Any(static status => status != RpcStatusCode.Cancelled);
+    /// <summary>Such as "failed with Internal (30 % of the calls, 20 s ago)".</summary>
+    private static string DescribeOutcome(IEnumerable<MethodTraffic> rows)
+    {
+        var totals = new CallTotals(rows);
+        var status = totals.Failures.First(static f => f.Status.NeedsAction()).Status;
+        var age = rows.Min(static r => r.SinceAlarm);
+        var when = age >= JustNow ? $", {Wording.For(age.Value)} ago" : "";
+        return $"failed with {status} ({totals.FormatShare(totals.Alarms)} of the calls{when})";
+    }
 
-    private static bool HasAlarms(MethodTraffic row) => row.Calls.Keys.Any(CallTotals.NeedsAction);
+    private static bool HasAlarms(MethodTraffic row) => row.Calls.Keys.Any(static status => status.NeedsAction());
 
     private static string List(IEnumerable<string> names) => Wording.List(names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
 }

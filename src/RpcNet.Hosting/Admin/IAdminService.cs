@@ -33,4 +33,8 @@ internal interface IAdminService
     /// <summary>Sets and removes tags of a member, until its process restarts.</summary>
     [RpcMethod(Idempotent = true)]
     ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken = default);
+
+    /// <summary>Cancels a call that a member handles. Its caller gets Cancelled when the handler has ended.</summary>
+    /// <exception cref="RpcFaultException">NotFound also means that the call has ended.</exception>
+    ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken = default);
 }

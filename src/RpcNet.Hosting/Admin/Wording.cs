@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace RpcNet.Hosting.Admin;
 
 /// <summary>Counts and lists in sentences.</summary>
@@ -16,6 +18,16 @@ internal static class Wording
         { TotalHours: < 2 } => $"{(long)time.TotalMinutes} min",
         { TotalDays: < 2 } => $"{(long)time.TotalHours} h",
         _ => $"{(long)time.TotalDays} days",
+    };
+
+    /// <summary>A duration with at most three digits, such as "0.18 ms" or "2.5 s".</summary>
+    public static string Latency(TimeSpan time) => time.TotalMilliseconds switch
+    {
+        < 1 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.00} ms"),
+        < 10 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.0} ms"),
+        < 999.5 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0} ms"),
+        < 10_000 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s"),
+        _ => For(time),
     };
 
     /// <summary>Such as "expires in 9 days" or "expired 3 h ago".</summary>

@@ -35,7 +35,7 @@ internal static class LifecycleRegistration
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton(static provider => new LocalHost
         {
-            OpenCalls = provider.GetRequiredService<RpcNetRegistration>().HasCluster ? new OpenCalls() : null,
+            OpenCalls = provider.GetRequiredService<RpcNetRegistration>().HasCluster ? new OpenCalls(provider.GetClock()) : null,
         });
         services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetClock())));
         services.AddSingleton(static provider => new OutsideMemory(

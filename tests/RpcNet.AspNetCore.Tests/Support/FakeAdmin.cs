@@ -73,6 +73,9 @@ internal sealed class FakeAdmin : IAdminService
 
     public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken) =>
+        Act($"cancel {request.Call} at", new ActionRequest { Member = request.Member, OnBehalfOf = request.OnBehalfOf });
+
     private ValueTask<ActionResult> Act(string action, ActionRequest request)
     {
         Actions.Enqueue($"{action} {request.Member} for {request.OnBehalfOf}");

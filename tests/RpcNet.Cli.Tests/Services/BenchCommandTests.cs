@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Services;
-using RpcNet.Diagnostics;
+using RpcNet.Statistics;
 
 namespace RpcNet.Cli.Tests.Services;
 

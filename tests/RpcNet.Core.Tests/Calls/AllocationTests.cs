@@ -1,8 +1,8 @@
-using System.Net;
 using RpcNet.Client;
 using RpcNet.Core.Tests.Support;
 using RpcNet.Framing;
 using RpcNet.Server;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Core.Tests.Calls;
 
@@ -26,7 +26,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     public async Task UnaryCall_OnTheServer_AllocatesLittle_MeasuredOrNot(bool isMeasured)
     {
         await using var fixture = await RpcFixture.StartAsync(new RpcServerOptions { CreateScope = static () => new Scope() });
-        fixture.Server.Dispatcher.Observer = isMeasured ? new Observer() : null;
+        fixture.Server.Dispatcher.Monitor = isMeasured ? new CallMonitor(fixture.Server.Dispatcher.Time) : null;
         await using var client = await RawClient.StartAsync(fixture);
         var lane = await client.OpenLaneAsync("tests.v1.Probe/Add");
         var reader = await client.AcceptAsync(StreamType.Lane);
@@ -131,13 +131,6 @@ public sealed class AllocationTests(ITestOutputHelper output)
         most *= 3;
 #endif
         Assert.InRange(perCall, 0, most);
-    }
-
-    private sealed class Observer : ICallObserver
-    {
-        public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status, bool hasCallerLeft)
-        {
-        }
     }
 
     private sealed class Scope : IRpcServiceScope, IServiceProvider

@@ -13,7 +13,7 @@ public sealed class ChangesTests
     private readonly Journal _journal = new(new(() => null!), new(() => null!), TimeProvider.System);
     private readonly RecentItems<AdminEvent> _events = new(2000);
     private readonly List<ObservedMember> _members = [.. Enumerable.Range(0, 500).Select(static i => new ObservedMember(Member(i)))];
-    private readonly Changes _changes = new(new WatchRequest { Follow = true, Traffic = true, Events = true });
+    private readonly Changes _changes = new(new WatchRequest { Follow = true, Traffic = true, Events = true, Calls = 1 });
     private int _questions;
 
     [Fact]
@@ -52,10 +52,8 @@ public sealed class ChangesTests
     }
 
     [Fact]
-    public void Traffic_IsTheGrowthSinceTheLastMessage()
+    public void Traffic_OfMembersOfTheLastRelease_IsTheGrowthSinceTheLastMessage()
     {
-        Next();
-
         // Somebody else has measured before, so the counts don't begin at 0.
         Answer(calls: 1_000_000, at: 10);
         Assert.Null(Next()?.Traffic);
@@ -84,6 +82,19 @@ public sealed class ChangesTests
         Assert.Null(Next()?.Traffic);
         Answer(calls: 1_000_001, at: 3);
         Assert.Equal(1, Next()!.Traffic!.Methods[0].Calls[RpcStatusCode.Ok]);
+    }
+
+    [Fact]
+    public void Traffic_OfAMemberThatNoLongerAnswers_IsUnknown()
+    {
+        Answer(calls: 10, at: 1);
+        _members.ForEach(static m => m.Last = m.Last! with { Report = m.Last.Report with { Calls = new() { RunningCount = 1 } } });
+        _members[3].Problem = "it doesn't answer in time";
+
+        var traffic = Next()!.Traffic!;
+
+        Assert.Equal((499 * 5, 499), (traffic.Methods.Count, traffic.Calls!.RunningCount));
+        Assert.Equal(["worker-3"], traffic.Calls.Unlisted);
     }
 
     [Fact]

@@ -31,28 +31,27 @@ public sealed class ClusterSummaryTests
     public void Cluster_WithoutRoles_IsOneRole() => Assert.Equal(
         ["No member takes calls: a is draining"], new ClusterSummary(ClusterView.Empty.Apply(Update([Member("a", "", "draining")]))).Problems);
 
-    [Fact]
-    public void Calls_ThatFailRarely_StayAProblemUntilOneSucceedsOrAMinuteHasPassed()
+    [Theory]
+    [InlineData(RpcStatusCode.Unavailable, 1, "failed with Unavailable (25 % of the calls)")]
+    [InlineData(RpcStatusCode.Internal, 20, "failed with Internal (25 % of the calls, 20 s ago)")]
+    [InlineData(RpcStatusCode.NotFound, 1, null)]
+    public void Calls_ThatFailed_AreAProblemUnlessTheApplicationAnswered(RpcStatusCode status, int secondsAgo, string? outcome)
     {
-        const string Problem = "Calls of a/B from d to cluster:gpu failed with Unavailable (100 % of them";
-        var failed = Next(ClusterView.Empty.Apply(Update([Member("d", "director")])), 0, RpcStatusCode.Unavailable);
-        Assert.Equal([$"{Problem})"], new ClusterSummary(failed).Problems);
-        Assert.Equal("Callers: 1.0 calls/s, 100 % fail. Servers: 0 calls/s", new ClusterSummary(failed).Calls);
-        Assert.Equal([$"{Problem}, 20 s ago)"], new ClusterSummary(Next(failed, 20)).Problems);
-        Assert.Empty(new ClusterSummary(Next(failed, 61)).Problems);
-        Assert.Empty(new ClusterSummary(Next(failed, 1, RpcStatusCode.Ok)).Problems);
-
-        // An application's answer needs no action.
-        Assert.Empty(new ClusterSummary(Next(failed, 1, RpcStatusCode.NotFound)).Problems);
-
-        static ClusterView Next(ClusterView view, int seconds, params RpcStatusCode[] calls) => view.Apply(Update([]) with
+        var row = new MethodTraffic
         {
-            Time = Now.AddSeconds(seconds),
-            Traffic = new Traffic
-            {
-                Callers = [.. calls.Select(static s => new MethodTraffic { Member = "id-d", Target = "cluster:gpu", Method = "a/B", Interval = TimeSpan.FromSeconds(1), Calls = { [s] = 1 } })],
-            },
-        });
+            Member = "id-d",
+            Method = "a/B",
+            Interval = TimeSpan.FromSeconds(200),
+            Calls = { [status] = 1, [RpcStatusCode.Ok] = 3 },
+            SinceAlarm = TimeSpan.FromSeconds(secondsAgo),
+        };
+        var refused = row with { Method = "a/Full", Refused = 1, Refusals = new() { [status] = 1 } };
+        var traffic = new Traffic { Callers = [row with { Target = "cluster:gpu" }], Methods = [row, refused] };
+
+        var summary = new ClusterSummary(ClusterView.Empty.Apply(Update([Member("d", "director")]) with { Traffic = traffic }));
+
+        Assert.Equal(outcome is null ? [] : [$"Calls of a/B from d to cluster:gpu {outcome}", $"a/B at d {outcome}"], summary.Problems);
+        Assert.StartsWith("Callers: 0.02 calls/s, 25 % fail. Servers: 0.04 calls/s", summary.Calls, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,8 +40,6 @@ public sealed class LoadViewTests : IAsyncDisposable
         await StartAsync("a");
         var served = _cluster["a"].Services.GetRequiredService<CallMeter>();
         var made = _cluster["front"].Services.GetRequiredService<CallMeter>();
-        served.Keep();
-        made.Keep();
         Server("a").Gate.MaxConcurrentCalls = refuser == "admission" ? 0 : 100;
 
         // The handlers that read items have begun to work before they throw.
@@ -51,7 +49,7 @@ public sealed class LoadViewTests : IAsyncDisposable
             await Assert.ThrowsAsync<RpcFaultException>(() => CallAsync("front", kind));
         }
 
-        Assert.All([served.Read("a"), made.ReadOwn("front")], rows =>
+        Assert.All([served.Read("a", isRecent: true), made.ReadOwn("front", isRecent: true)], rows =>
         {
             Assert.Equal(kinds.Length, rows.Sum(static r => r.Refused));
             Assert.Empty(rows.SelectMany(static r => r.Durations));

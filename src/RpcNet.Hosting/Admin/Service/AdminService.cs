@@ -92,6 +92,11 @@ internal sealed class AdminService(
         new MemberAction { Kind = MemberActionKind.SetTags, By = DescribeCaller(request.OnBehalfOf), SetTags = request.Set, RemoveTags = request.Remove },
         cancellationToken);
 
+    public ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken) => ApplyAsync(
+        request.Member,
+        new MemberAction { Kind = MemberActionKind.CancelCall, By = DescribeCaller(request.OnBehalfOf), Call = request.Call },
+        cancellationToken);
+
     /// <summary>Returns rounds in the watcher's interval until it or the server stops.</summary>
     private async IAsyncEnumerable<ClusterObserver.Round> FollowAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -1,129 +1,123 @@
-using System.Collections.Concurrent;
-using System.Net;
 using RpcNet.Diagnostics;
 using RpcNet.Lifetime;
 using RpcNet.Server;
+using RpcNet.Server.Internal;
+using RpcNet.Statistics;
 
 namespace RpcNet.Hosting.Admin;
 
-/// <summary>
-/// Counts the calls that this process serves and makes while somebody asks for the numbers. The counts only grow, so several can ask and each subtracts
-/// what it got before.
-/// </summary>
-internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserver, IDisposable
+/// <summary>Reports the calls that this process serves and makes.</summary>
+internal sealed class CallMeter(LocalHost host, TimeProvider time) : IDisposable
 {
-    /// <summary>How long it measures after the last question. Observers of large clusters ask every few seconds.</summary>
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
+    /// <summary>The most running calls in a report, and the most failures. An observer asks up to 100 members a second.</summary>
+    private const int MaxListed = 100;
 
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(100);
+    private const int MaxReasonLength = 300;
 
-    private const int MaxSamples = 64;
-
-    private readonly ConcurrentDictionary<RpcMethod, CallCounts> _methods = new(ReferenceEqualityComparer.Instance);
-    private readonly RecentItems<(DateTimeOffset Time, RpcMethod Method, IPEndPoint Caller, TimeSpan Duration, RpcStatusCode Status)> _samples = new(MaxSamples);
     private readonly List<OverloadEvents> _overloads = [];
-    private readonly OutgoingCallMeter _outgoing = new();
-    private readonly Lock _gate = new();
+    private readonly CallMonitor _monitor = new(time);
     private RpcServer? _server;
-    private ITimer? _end;
-    private long _sampledAt;
 
     public int InFlight => _server?.CallsInFlight ?? 0;
+
+    private IEnumerable<ServerMethod> Methods => (_server?.Services.Methods ?? []).Where(static m => !m.IsBuiltIn);
 
     public void Attach(RpcServer server, Journal journal)
     {
         _server = server;
+        server.Dispatcher.Monitor = _monitor;
         _overloads.AddRange(server.Services.Methods.Select(method => new OverloadEvents(method, journal, time)));
     }
 
-    /// <summary>Measures for a while.</summary>
-    public void Keep()
-    {
-        lock (_gate)
+    /// <summary>Returns a row for each method that has calls.</summary>
+    /// <param name="isRecent">Whether to count the calls of each method's window, instead of all since the process started.</param>
+    public List<MethodTraffic> Read(string member, bool isRecent) => [.. Methods
+        .Select(m => CreateRow(member, m.Descriptor.FullName, m.Load.Ended, isRecent) with
         {
-            _server?.Dispatcher.Observer = this;
-            host.OutgoingCalls = _outgoing;
-            _end ??= time.CreateTimer(static meter => ((CallMeter)meter!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            _end.Change(Lease, Timeout.InfiniteTimeSpan);
-        }
-    }
-
-    public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status, bool hasCallerLeft)
-    {
-        _methods.GetOrAdd(method, static _ => new CallCounts()).Add(status, duration, hasCallerLeft);
-
-        // Failed calls are rarer and more interesting. A storm of them must not cost more than a moment of each interval.
-        var interval = CallTotals.IsError(status) ? SampleInterval / 10 : SampleInterval;
-        var last = Volatile.Read(ref _sampledAt);
-        if (time.GetElapsedTime(last) >= interval && Interlocked.CompareExchange(ref _sampledAt, time.GetTimestamp(), last) == last)
-        {
-            _samples.Add((time.GetUtcNow(), method, caller, duration ?? TimeSpan.Zero, status));
-        }
-    }
-
-    /// <summary>The calls of each method since the process started, as far as they were measured.</summary>
-    public List<MethodTraffic> Read(string member) => Join(
-        _methods.Select(m => m.Value.Read(member, m.Key.FullName)),
-        (_server?.Services.Methods ?? []).Where(static m => !m.IsBuiltIn).Select(m => new MethodTraffic
-        {
-            Member = member,
-            Method = m.Descriptor.FullName,
             Running = m.Load.Limit.Running,
             Waiting = m.Load.Waiting,
-        }));
+        })
+        .Where(HasCalls)];
 
     /// <summary>As <see cref="Read"/>, for the calls that this process makes.</summary>
-    public List<MethodTraffic> ReadOwn(string member) => Join(
-        _outgoing.Read(member),
-        (host.OpenCalls?.Rows ?? []).Select(row => new MethodTraffic
+    public List<MethodTraffic> ReadOwn(string member, bool isRecent) => [.. (host.OpenCalls?.Rows ?? [])
+        .Select(row => CreateRow(member, row.Method, row.Ended, isRecent) with
         {
-            Member = member,
             Target = row.Target,
-            Method = row.Method,
+            Reason = row.Reason is { } reason ? OutputText.ToPrintable(reason, MaxReasonLength) : null,
             Running = row.Running,
             Waiting = row.Waiting,
-        }));
+        })
+        .Where(HasCalls)];
 
-    public List<LoadInfo>? ReadLoads() => _server?.Services.Methods
-        .Where(static m => !m.IsBuiltIn && m.Load is not { InFlight: 0, Waiting: 0, Slots: null, IsOverloaded: false })
-        .Select(static m => new LoadInfo(m.Descriptor.FullName, m.Load.InFlight, m.Load.Waiting, m.Load.Slots, m.Load.IsOverloaded))
-        .ToList();
+    public List<LoadInfo>? ReadLoads() => _server is null ? null : [.. Methods
+        .Where(static m => m.Load is not { InFlight: 0, Waiting: 0, Slots: null, IsOverloaded: false })
+        .Select(static m => new LoadInfo(m.Descriptor.FullName, m.Load.InFlight, m.Load.Waiting, m.Load.Slots, m.Load.IsOverloaded)
+        {
+            Limit = m.LimitName,
+        })];
 
-    public List<CallSample> ReadSamples(string member, ref long cursor) => _samples.ReadAfter(ref cursor).ConvertAll(s => new CallSample
+    public CallLists ReadCalls(string member)
     {
-        Time = s.Time,
-        Member = member,
-        Method = s.Method.FullName,
-        Status = s.Status,
-        Duration = s.Duration,
-        Caller = PeerAddress.Format(s.Caller),
-    });
+        var (running, count) = _monitor.Active.Read(MaxListed);
+        var now = time.GetTimestamp();
+        return new CallLists
+        {
+            Running = running.ConvertAll(Describe),
+            Failed = _monitor.ReadFailures(MaxListed).ConvertAll(Describe),
+            RunningCount = count,
+        };
 
-    public void Dispose()
-    {
-        Stop();
-        _end?.Dispose();
-        _overloads.ForEach(static events => events.Dispose());
+        CallInfo Describe(CallRecord call) => new()
+        {
+            Id = call.Id,
+            Member = member,
+            Method = call.Method,
+            Age = time.GetElapsedTime(Math.Min(call.At, now), now),
+            User = call.User,
+            Caller = call.Caller,
+            TraceId = call.TraceId,
+            State = DescribeState(call),
+            Status = call.Status,
+            Duration = call.Duration,
+        };
     }
 
-    private static List<MethodTraffic> Join(IEnumerable<MethodTraffic> ended, IEnumerable<MethodTraffic> open)
+    /// <inheritdoc cref="ActiveCalls.Cancel"/>
+    public (string Method, Task Ended)? Cancel(string id) => _monitor.Active.Cancel(id);
+
+    public void Dispose() => _overloads.ForEach(static events => events.Dispose());
+
+    private static string? DescribeState(CallRecord call) => call switch
     {
-        var rows = ended.ToDictionary(static row => (row.Target, row.Method));
-        foreach (var row in open.Where(static row => row.Running + row.Waiting > 0))
+        { Status: not null } => null,
+        { IsCancelled: true } => "cancelled",
+        { IsWaiting: true } => "waiting",
+        _ => "running",
+    };
+
+    private static bool HasCalls(MethodTraffic row) => row.Calls.Count + row.Running + row.Waiting > 0;
+
+    private static MethodTraffic CreateRow(string member, string method, CallWindow? window, bool isRecent)
+    {
+        if (window is null)
         {
-            var key = (row.Target, row.Method);
-            rows[key] = rows.GetValueOrDefault(key, row) with { Running = row.Running, Waiting = row.Waiting };
+            return new MethodTraffic { Member = member, Method = method, Interval = TimeSpan.FromSeconds(1) };
         }
 
-        return [.. rows.Values];
-    }
-
-    private void Stop()
-    {
-        lock (_gate)
+        var counts = isRecent ? window.Read() : window.ReadAll();
+        var refusals = counts.RefusedByStatus();
+        return new MethodTraffic
         {
-            _server?.Dispatcher.Observer = null;
-            host.OutgoingCalls = null;
-        }
+            Member = member,
+            Method = method,
+            Interval = counts.Interval,
+            Calls = counts.ByStatus(),
+            Durations = counts.ByDuration(),
+            Refused = refusals.Values.Sum(),
+            Refusals = refusals.Count > 0 ? refusals : null,
+            CancelledByServer = counts.CancelledByServer,
+            SinceAlarm = counts.SinceAlarm,
+        };
     }
 }

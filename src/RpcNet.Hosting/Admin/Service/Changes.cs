@@ -5,10 +5,8 @@ namespace RpcNet.Hosting.Admin;
 /// <summary>Finds what is new for one watcher, by comparing with what it was sent before.</summary>
 internal sealed class Changes(WatchRequest request)
 {
-    private const int MaxSamples = 100;
-
     private Dictionary<string, MemberInfo>? _sent;
-    private Dictionary<NodeIdentity, Answer> _counted = [];
+    private Dictionary<NodeIdentity, Answer>? _counted;
     private int _questions;
     private bool _hadQuorum;
     private List<string> _formerRoles = [];
@@ -38,30 +36,51 @@ internal sealed class Changes(WatchRequest request)
         return isNew ? update : null;
     }
 
-    /// <summary>The members' counts only grow. Returns their growth since the last time; null the first time.</summary>
+    /// <summary>Joins the members' recent calls; null while the watcher has to wait for the next questions.</summary>
     private Traffic? Count(ClusterObserver.Round round)
     {
+        // The last report of a member that doesn't answer is old.
+        var live = round.Members.Where(static m => m.Info.State != MemberState.Failed).ToList();
+        var answers = live.Select(static m => (m.Identity, Answer: m.Problem is null ? m.Last : null))
+            .Where(static m => m.Answer is not null).ToDictionary(static m => m.Identity, static m => m.Answer!);
+        if (answers.Values.Any(static answer => answer.Report.Methods is null))
+        {
+            // Only other watchers were there when the members were asked.
+            return null;
+        }
+
         var before = _counted;
-        _counted = round.Members.Select(static m => (m.Identity, Answer: m.Last)).Where(static m => m.Answer?.Report.Methods is not null)
-            .ToDictionary(static m => m.Identity, static m => m.Answer!);
-        if (before.Count == 0)
+        _counted = answers;
+        if (before is null && answers.Values.Any(static answer => answer.Report.Calls is null))
         {
             return null;
         }
 
-        var grown = _counted.Where(c => before.TryGetValue(c.Key, out var old) && !ReferenceEquals(old, c.Value)).ToList();
         return new Traffic
         {
-            Methods = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key], static r => r.Methods))],
-            Callers = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key], static r => r.OwnCalls))],
-            UnmeasuredCallers =
-            [
-                .. round.Members.Where(static m => m.Info.State != MemberState.Failed && m.Problem is not null)
-                    .Select(static m => m.Info.Id),
-            ],
-            Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples)
-                .OrderBy(static s => !CallTotals.IsError(s.Status)).ThenByDescending(static s => s.Time).Take(MaxSamples)],
+            Methods = [.. answers.SelectMany(a => FindRecent(a.Value, before?.GetValueOrDefault(a.Key), static r => r.Methods))],
+            Callers = [.. answers.SelectMany(a => FindRecent(a.Value, before?.GetValueOrDefault(a.Key), static r => r.OwnCalls))],
+            UnmeasuredCallers = [.. live.Where(static m => m.Problem is not null).Select(static m => m.Info.Id)],
+            Calls = request.Calls > 0 ? List(live, answers) : null,
         };
+    }
+
+    private CallLists List(List<ObservedMember> live, Dictionary<NodeIdentity, Answer> answers)
+    {
+        var lists = answers.Values.Select(static answer => answer.Report.Calls).OfType<CallLists>().ToList();
+        var unlisted = live.Where(m => answers.GetValueOrDefault(m.Identity)?.Report.Calls is null);
+        return CallLists.Join(lists, Math.Min(request.Calls, CallLists.MaxCalls)) with { Unlisted = [.. unlisted.Select(static m => m.Info.Id)] };
+    }
+
+    private static IEnumerable<MethodTraffic> FindRecent(Answer now, Answer? before, Func<MemberReport, List<MethodTraffic>?> getRows)
+    {
+        if (now.Report.Calls is not null)
+        {
+            return getRows(now.Report) ?? [];
+        }
+
+        // A member of 0.6 reports counts that only grow.
+        return before is null || ReferenceEquals(before, now) ? [] : Subtract(now, before, getRows);
     }
 
     private static IEnumerable<MethodTraffic> Subtract(Answer now, Answer before, Func<MemberReport, List<MethodTraffic>?> getRows)

@@ -30,7 +30,7 @@ internal sealed class ClusterObserver(
     private volatile Round _latest = new(0, [], new RecentItems<AdminEvent>(0));
 
     /// <summary>Starts to observe, unless others do already.</summary>
-    /// <param name="traffic">Whether the members measure their calls.</param>
+    /// <param name="traffic">Whether the members report their calls.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <returns>The first complete round. Dispose the watch to stop.</returns>
     public async Task<Watch> StartAsync(bool traffic, CancellationToken cancellationToken)
@@ -180,7 +180,7 @@ internal sealed class ClusterObserver(
         {
             Traffic = Volatile.Read(ref _trafficWatchers) > 0,
             EventCursor = last?.EventCursor ?? 0,
-            SampleCursor = last?.SampleCursor ?? 0,
+            Recent = true,
             AwayVersion = last?.Away?.Version ?? 0,
             History = member.Identity == history.Witness && last is null,
         };

@@ -31,6 +31,7 @@ internal static class EventTexts
         MemberActionKind.Drain => $"{member} was drained by {action.By}",
         MemberActionKind.Resume => $"{member} was resumed by {action.By}",
         MemberActionKind.Evict => $"{member} was evicted by {action.By}",
+        MemberActionKind.CancelCall => $"The call {action.Call} at {member} was cancelled by {action.By}",
         _ => $"The tags of {member} were changed by {action.By}",
     };
 

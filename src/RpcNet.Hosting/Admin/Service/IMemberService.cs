@@ -17,7 +17,7 @@ internal interface IMemberService
 /// <summary>What to report.</summary>
 internal sealed record ReportRequest
 {
-    /// <summary>Whether to measure calls and report them.</summary>
+    /// <summary>Whether to report the calls.</summary>
     [Key(0)]
     public bool Traffic { get; init; }
 
@@ -25,9 +25,9 @@ internal sealed record ReportRequest
     [Key(1)]
     public long EventCursor { get; init; }
 
-    /// <summary>Where the last report's samples ended.</summary>
+    /// <summary>Asks a member of 0.6 for no samples.</summary>
     [Key(2)]
-    public long SampleCursor { get; init; }
+    public long SampleCursor { get; init; } = long.MaxValue;
 
     /// <summary>Whether to report what the member knows of others as well, for an observer that joined later.</summary>
     [Key(3)]
@@ -36,6 +36,10 @@ internal sealed record ReportRequest
     /// <summary>The version of <see cref="MemberReport.Away"/> that the asker has, or 0; null if it doesn't want the list.</summary>
     [Key(4)]
     public long? AwayVersion { get; init; }
+
+    /// <summary>Whether to report recent and single calls. An observer of 0.6 instead subtracts counts that only grow.</summary>
+    [Key(5)]
+    public bool Recent { get; init; }
 }
 
 /// <summary>What a member says about itself.</summary>
@@ -60,13 +64,15 @@ internal sealed record MemberReport
     [Key(5)]
     public long EventCursor { get; init; }
 
-    /// <summary>All calls that were measured since the process started; null unless the request asks for them.</summary>
+    /// <summary>The recent calls if the report has <see cref="Calls"/>, and else all so far; null unless the request asks for them.</summary>
     [Key(6)]
     public List<MethodTraffic>? Methods { get; init; }
 
+    /// <inheritdoc cref="CallSample"/>
     [Key(7)]
     public List<CallSample> Samples { get; init; } = [];
 
+    /// <inheritdoc cref="CallSample"/>
     [Key(8)]
     public long SampleCursor { get; init; }
 
@@ -113,6 +119,10 @@ internal sealed record MemberReport
     /// <summary>Null if the asker has the list, or the member accepts no agents.</summary>
     [Key(20)]
     public AwayList? Away { get; init; }
+
+    /// <summary>Null unless the request asks for recent calls, and if the member has 0.6.</summary>
+    [Key(21)]
+    public CallLists? Calls { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>
@@ -166,6 +176,10 @@ internal sealed record MemberAction
     /// <summary>The name of the agent to forget.</summary>
     [Key(4)]
     public string? Agent { get; init; }
+
+    /// <summary>The id of the call to cancel.</summary>
+    [Key(5)]
+    public string? Call { get; init; }
 }
 
 internal enum MemberActionKind
@@ -175,4 +189,5 @@ internal enum MemberActionKind
     Evict = 3,
     SetTags = 4,
     ForgetAgent = 5,
+    CancelCall = 6,
 }

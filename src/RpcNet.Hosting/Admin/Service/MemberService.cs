@@ -19,6 +19,9 @@ internal sealed class MemberService(
     private static readonly string? ApplicationVersion = VersionOf(Assembly.GetEntryAssembly());
     private static readonly string? OwnVersion = VersionOf(typeof(MemberService).Assembly);
 
+    /// <summary>How long an operator waits to learn whether a cancelled handler has stopped.</summary>
+    private static readonly TimeSpan HandlerStopTime = TimeSpan.FromSeconds(2);
+
     private readonly ILogger _logger = SafeLogger.Create(loggers, AdminLog.Category);
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
 
@@ -36,14 +39,9 @@ internal sealed class MemberService(
 
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
     {
-        if (request.Traffic)
-        {
-            meter.Keep();
-        }
-
         var local = node.Local;
         var id = local.Id.Value;
-        var (events, samples) = (request.EventCursor, request.SampleCursor);
+        var events = request.EventCursor;
         return new(new MemberReport
         {
             StartedAt = _startedAt,
@@ -52,12 +50,11 @@ internal sealed class MemberService(
             RpcNetVersion = OwnVersion,
             Events = journal.ReadAfter(ref events).FindAll(e => request.History || !Journal.IsSeenByAll(e.Kind)),
             EventCursor = events,
-            Methods = request.Traffic ? meter.Read(id) : null,
-            Samples = request.Traffic ? meter.ReadSamples(id, ref samples) : [],
-            SampleCursor = samples,
+            Methods = request.Traffic ? meter.Read(id, request.Recent) : null,
+            Calls = request is { Traffic: true, Recent: true } ? meter.ReadCalls(id) : null,
             Ejections = journal.Ejections,
             Failures = request.History ? FindFailures() : [],
-            OwnCalls = request.Traffic ? meter.ReadOwn(id) : null,
+            OwnCalls = request.Traffic ? meter.ReadOwn(id, request.Recent) : null,
             Drain = new DrainReport
             {
                 IsDraining = MemberConditions.IsDraining(local.Tags),
@@ -84,6 +81,7 @@ internal sealed class MemberService(
             MemberActionKind.Drain => $"{name} gets no new calls{DescribeCalls(" and finishes")}",
             MemberActionKind.Resume => $"{name} gets calls again",
             MemberActionKind.Evict => $"{name} leaves the cluster and stops{DescribeCalls(" after")}",
+            MemberActionKind.CancelCall => await CancelAsync(action.Call ?? "", cancellationToken).ConfigureAwait(false),
             MemberActionKind.ForgetAgent => $"{name} forgets the agent {action.Agent}",
             MemberActionKind.SetTags => $"{name} has new tags: {string.Join(", ", action.SetTags.Select(static t => $"{t.Key}={t.Value}").Concat(action.RemoveTags.Select(static t => $"without {t}")))}",
             _ => throw new RpcFaultException(RpcStatusCode.Unimplemented, $"{name} has an older version of RpcNet that can't do this. Update it."),
@@ -110,6 +108,21 @@ internal sealed class MemberService(
         }
 
         return new ActionResult { Member = node.Local.Id.Value, Text = text };
+    }
+
+    private async Task<string> CancelAsync(string id, CancellationToken cancellationToken)
+    {
+        var name = node.Local.Name;
+        if (meter.Cancel(id) is not var (method, ended))
+        {
+            throw new RpcFaultException(RpcStatusCode.NotFound, $"{name} has no call with this id. It may have ended.");
+        }
+
+        await ended.WaitAsync(HandlerStopTime, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return ended.IsCompleted
+            ? $"{name} has cancelled the call {id} of {method}"
+            : $"{name} has cancelled the call {id} of {method}, but its handler still runs. If it ignores its cancellation token, "
+                + "only a restart of the member ends it";
     }
 
     private string DescribeCalls(string verb) => meter.InFlight switch

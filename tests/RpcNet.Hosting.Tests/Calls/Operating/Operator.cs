@@ -7,10 +7,12 @@ namespace RpcNet.Hosting.Tests.Calls.Operating;
 /// <summary>What an operator does with a deployment.</summary>
 internal static class Operator
 {
-    /// <summary>Returns what the tool or the dashboard would show after a second.</summary>
+    public const int ListedCalls = 20;
+
+    /// <summary>Returns what the tool or the dashboard would show first.</summary>
     public static Task<ClusterView> LookAsync(this Deployment d) => d.RunAsync(async () =>
     {
-        var updates = d.Front.Get<IAdminService>().WatchAsync(new() { Follow = true, Traffic = true, Agents = true });
+        var updates = d.Front.Get<IAdminService>().WatchAsync(new() { Follow = true, Traffic = true, Agents = true, Calls = ListedCalls });
         var view = ClusterView.Empty;
         return await updates.Select(update => view = view.Apply(update)).FirstAsync(static v => v.Traffic is not null);
     });

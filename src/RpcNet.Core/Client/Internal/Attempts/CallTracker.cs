@@ -1,6 +1,8 @@
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Lifetime;
 using RpcNet.Queues;
+using RpcNet.Statistics;
 
 namespace RpcNet.Client.Internal;
 
@@ -17,6 +19,7 @@ namespace RpcNet.Client.Internal;
 internal sealed class CallTracker
 {
     private OpenCalls.Row? _row;
+    private long _startedAt;
     private bool _isWaiting;
     private CallWait? _wait;
     private int _measuredRuns;
@@ -25,14 +28,37 @@ internal sealed class CallTracker
     private bool IsMeasured => _measuredRuns > 0;
 
     /// <param name="row">Null outside of a cluster's members.</param>
-    public void Begin(OpenCalls.Row? row)
+    /// <param name="startedAt">The timestamp of the call's start.</param>
+    public void Begin(OpenCalls.Row? row, long startedAt)
     {
         _row = row;
+        _startedAt = startedAt;
         row?.AddOpen(1);
     }
 
-    /// <summary>Ends the count. A pooled call can then begin again.</summary>
-    public void End()
+    /// <summary>Counts the call's outcome. Later calls do nothing, until a pooled call begins again.</summary>
+    /// <param name="error">What the caller gets; null if the call succeeded.</param>
+    public void End(Exception? error)
+    {
+        if (_row is { } row)
+        {
+            var status = RpcTelemetry.StatusOf(error);
+            if (status.NeedsAction())
+            {
+                // An application's own message can hold its users' data, which watchers may not read.
+                row.Reason = Faults.HasOwnMessage(error) ? error!.Message : null;
+            }
+
+            row.Ended.Add(RpcTelemetry.IsRefusal(error) ? null : _startedAt, status, hasCallerLeft: error is OperationCanceledException);
+        }
+
+        Close();
+    }
+
+    /// <summary>Returns null if the call isn't counted.</summary>
+    public StreamGuard? CreateGuard() => _row is null ? null : new StreamGuard(this);
+
+    private void Close()
     {
         _row?.AddOpen(-1);
         _row = null;
@@ -158,11 +184,11 @@ internal sealed class CallTracker
     /// <summary>Ends the count of a response stream, even if its caller drops it without disposing it.</summary>
     internal sealed class StreamGuard(CallTracker tracker) : IDisposable
     {
-        ~StreamGuard() => tracker.End();
+        ~StreamGuard() => tracker.Close();
 
         public void Dispose()
         {
-            tracker.End();
+            tracker.End(error: null);
             GC.SuppressFinalize(this);
         }
     }

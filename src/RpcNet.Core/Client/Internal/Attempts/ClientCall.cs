@@ -66,6 +66,8 @@ internal class ClientCall : ICallOwner
     /// <summary>It stays the same through retries and resumes, so the call keeps its place in any line.</summary>
     public CallSpan Lifetime => new(Channel.Time.GetElapsedTime(0, _start.At), CallSpan.Limit(Timeout));
 
+    public long StartedAt => _start.At;
+
     public TimeSpan Age => _invoker?.Channel.Time.GetElapsedTime(_start.At) ?? TimeSpan.Zero;
 
     public long[]? HeldLimits => _start.HeldLimits;

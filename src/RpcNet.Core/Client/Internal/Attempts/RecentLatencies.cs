@@ -1,4 +1,4 @@
-using RpcNet.Diagnostics;
+using RpcNet.Statistics;
 
 namespace RpcNet.Client.Internal;
 

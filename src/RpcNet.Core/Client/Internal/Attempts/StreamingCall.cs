@@ -20,12 +20,12 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     public (CallStart Start, MessageSnapshot<TRequest>? Arguments)? Filtered { get; init; }
 
     /// <summary>Runs a call that has one response.</summary>
-    public ValueTask<TOutput> SendAsync() => invoker.Channel.Telemetry.IsEnabled
+    public ValueTask<TOutput> SendAsync() => RpcTelemetry.IsClientEnabled
         ? invoker.Channel.Telemetry.MeasureAsync(method, this, static (call, span) => call.SendAsync(span))
         : SendAsync(span: null);
 
     /// <summary>Runs a call whose response is a stream, once for each enumeration.</summary>
-    public IAsyncEnumerable<TOutput> ReceiveAsync() => invoker.Channel.Telemetry.IsEnabled
+    public IAsyncEnumerable<TOutput> ReceiveAsync() => RpcTelemetry.IsClientEnabled
         ? invoker.Channel.Telemetry.MeasureStreamAsync(method, this, static (call, span) => call.ReceiveAsync(span), CancellationToken.None)
         : ReceiveAsync(span: null, CancellationToken.None);
 
@@ -33,10 +33,19 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
     private MessageSnapshot<TRequest>? Start(ClientCall call, CancellationToken token)
     {
         call.Start(invoker, method, Filtered?.Start ?? CallStart.Take(invoker.Channel, method, options), token);
-        call.Prepare(method.GetAffinityKey?.Invoke(request));
-        var arguments = Filtered?.Arguments ?? invoker.ReadArguments(method, method.Request, request, options);
-        call.Arguments = arguments;
-        return arguments;
+        call.Tracker.Begin(call.Channel.Telemetry.FindOpenCalls(method), call.StartedAt);
+        try
+        {
+            call.Prepare(method.GetAffinityKey?.Invoke(request));
+            var arguments = Filtered?.Arguments ?? invoker.ReadArguments(method, method.Request, request, options);
+            call.Arguments = arguments;
+            return arguments;
+        }
+        catch (Exception e)
+        {
+            call.Tracker.End(e);
+            throw;
+        }
     }
 
     private async ValueTask<TOutput> SendAsync(ClientSpan? span)
@@ -44,17 +53,22 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         ArgumentNullException.ThrowIfNull(input);
         var call = new ClientCall { Span = span, Input = input as IStreamInput };
         Start(call, callToken);
-        var items = new CommittingInput(input, call);
-        call.Tracker.Begin(call.Channel.Telemetry.FindOpenCalls(method));
+        Exception? error = null;
         try
         {
+            var items = new CommittingInput(input, call);
             await call.AddTokenAsync().ConfigureAwait(false);
             var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
             return (await call.FinishAsync(running).ConfigureAwait(false)).Value;
         }
+        catch (Exception e)
+        {
+            error = e;
+            throw;
+        }
         finally
         {
-            call.Tracker.End();
+            call.Tracker.End(error);
         }
     }
 
@@ -68,6 +82,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
         var call = new ClientCall { Span = span, Input = input as IStreamInput, HasResponseStream = true };
         var arguments = Start(call, token);
+        using var guard = call.Tracker.CreateGuard();
         var items = input is null ? null : new CommittingInput(input, call);
         ResumePoint<TRequest, TInput, TOutput>? point = null;
         var isResumableFile = method.Resume is not null && typeof(TOutput) == typeof(RpcStreamChunk);
@@ -77,12 +92,10 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             var setup = call.SetupOf(attempt) with { HashedBytes = file?.BytesToCompare ?? 0 };
             return attempt.Subchannel.InvokeStreaming(method, ChooseRequest(point, setup), items, setup, token);
         });
-        var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
-        using var guard = openCalls is null ? null : new CallTracker.StreamGuard(call.Tracker);
-        call.Tracker.Begin(openCalls);
         await using var disposal = stream.ConfigureAwait(false);
         for (long count = 0; ; count++)
         {
+            TOutput item;
             try
             {
                 bool hasItem;
@@ -99,32 +112,43 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 {
                     yield break;
                 }
+
+                item = stream.Items!.Current.Value;
+                if (method.Resume is not null)
+                {
+                    point ??= new(method, arguments is null ? request : arguments.Copy, arguments?.Serializer);
+                    point.Advance(item);
+                    file?.Add((RpcStreamChunk)(object)item!);
+                    call.Arguments = null;
+                }
+                else
+                {
+                    call.Commit();
+                }
             }
             catch (Exception e) when (e is OperationCanceledException or RpcFaultException && token.IsCancellationRequested)
             {
-                throw new OperationCanceledException(callToken.IsCancellationRequested ? callToken : enumerationToken);
+                throw End(call, new OperationCanceledException(callToken.IsCancellationRequested ? callToken : enumerationToken));
             }
             catch (RpcFaultException fault) when (count > 0 && fault.Origin == FaultOrigin.Connection && !call.IsOrphaned)
             {
                 var message = $"The stream of {method.FullName} from {stream.Server} failed after {count} items: {fault.Message}";
-                throw fault.Restate(message, mayHaveExecuted: true);
+                throw End(call, fault.Restate(message, mayHaveExecuted: true));
             }
-
-            var item = stream.Items!.Current.Value;
-            if (method.Resume is not null)
+            catch (Exception e)
             {
-                point ??= new(method, arguments is null ? request : arguments.Copy, arguments?.Serializer);
-                point.Advance(item);
-                file?.Add((RpcStreamChunk)(object)item!);
-                call.Arguments = null;
-            }
-            else
-            {
-                call.Commit();
+                call.Tracker.End(e);
+                throw;
             }
 
             yield return item;
         }
+    }
+
+    private static Exception End(ClientCall call, Exception error)
+    {
+        call.Tracker.End(error);
+        return error;
     }
 
     private TRequest ChooseRequest(ResumePoint<TRequest, TInput, TOutput>? point, in CallSetup setup)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
+using RpcNet.Diagnostics;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
@@ -37,7 +38,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         in CallStart start,
         CancellationToken cancellationToken)
     {
-        var isMeasured = invoker.Channel.Telemetry.IsEnabled;
+        var isMeasured = RpcTelemetry.IsClientEnabled;
         if (cancellationToken.IsCancellationRequested && !isMeasured)
         {
             return ValueTask.FromCanceled<TResponse>(cancellationToken);
@@ -119,10 +120,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
 
     private ValueTask<AttemptResult<TResponse>> BeginAsync(ChannelInvoker invoker)
     {
+        Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method), StartedAt);
         Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
         Prepare(_method.GetAffinityKey?.Invoke(_request));
         Arguments ??= invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
-        Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method));
         var adding = AddTokenAsync();
         return adding.IsCompletedSuccessfully ? SendFirstAsync() : SendFirstAfterAsync(adding);
     }
@@ -274,7 +275,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     /// <summary>The caller may take the result much later, or never.</summary>
     private void Release(Exception? error)
     {
-        Tracker.End();
+        Tracker.End(error);
         _snapshot.Clear();
         Arguments = null;
         if (_isMeasured)

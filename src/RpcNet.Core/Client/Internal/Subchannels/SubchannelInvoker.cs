@@ -1,3 +1,5 @@
+using RpcNet.Diagnostics;
+
 namespace RpcNet.Client.Internal;
 
 /// <summary>
@@ -26,7 +28,7 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken)
     {
         var items = subchannel.InvokeStreaming(method, request, input, SetupOf(options), cancellationToken).Select(GetAnswer);
-        return subchannel.Telemetry is { IsEnabled: true } telemetry
+        return RpcTelemetry.IsClientEnabled && subchannel.Telemetry is { } telemetry
             ? telemetry.MeasureStreamAsync(method, items, static (items, _) => items, CancellationToken.None)
             : items;
     }
@@ -36,7 +38,7 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
     private static async ValueTask<T> SendAsync<T>(Func<ValueTask<AttemptResult<T>>> send) => GetAnswer(await send().ConfigureAwait(false));
 
     private ValueTask<T> MeasureAsync<T>(RpcMethod method, Func<ValueTask<AttemptResult<T>>> send) =>
-        subchannel.Telemetry is { IsEnabled: true } telemetry
+        RpcTelemetry.IsClientEnabled && subchannel.Telemetry is { } telemetry
             ? telemetry.MeasureAsync(method, send, static (send, _) => SendAsync(send))
             : SendAsync(send);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
@@ -17,6 +18,9 @@ internal abstract class IncomingCall
 
     /// <summary>It belongs to the dispatcher.</summary>
     public ServerSpan Span;
+
+    /// <summary>It belongs to the list of active calls.</summary>
+    public CallListing Listing;
 
     private IDisposable? _deadlineWatch;
 
@@ -42,6 +46,11 @@ internal abstract class IncomingCall
 
     /// <summary>The caller's trace and baggage, unless the current activity has them.</summary>
     public (string? Parent, string? State, string? Baggage) Trace { get; protected set; }
+
+    /// <summary>The activity that the door's own server has for the caller's request; null for none.</summary>
+    public Activity? OuterActivity { get; protected set; }
+
+    public bool IsCancelledByOperator => Listing.Cancellation is not null;
 
     public abstract CancellationToken CancellationToken { get; }
 
@@ -217,6 +226,8 @@ internal abstract class IncomingCall
         Range = null;
         Admission = default;
         Span = default;
+        Listing.Id = null;
+        Listing.Cancellation = null;
         Method = null!;
         Serializer = null!;
         Metadata = null;

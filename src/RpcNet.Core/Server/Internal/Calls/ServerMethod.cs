@@ -15,6 +15,9 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     public MethodLoad Load { get; } = new();
 
+    /// <summary>Equal for the methods that share their slots; null without a stated limit.</summary>
+    public string? LimitName => Load.Limit.Current.Queue?.Name ?? (Load.OwnSlots is null ? null : Descriptor.ServiceName);
+
     public MethodMemory Memory { get; } = new();
 
     /// <summary>Returns the service's own queue for a call, which replaces the method's limit.</summary>

@@ -14,7 +14,7 @@ internal struct ServerSpan
     private Activity? _activity;
     private DateTimeOffset? _pendingSince;
 
-    public readonly bool HasActivity => _activity is not null;
+    public readonly Activity? Activity => _activity;
 
     /// <summary>The parent for the span of a wait; the default value stands for the current activity.</summary>
     public readonly ActivityContext FindParentOfWait(IncomingCall call) =>

@@ -19,7 +19,6 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
     private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
     private readonly LogLimiter _memoryLog = LogLimiter.ForCalls(time);
     private readonly ConcurrentDictionary<(string Method, RpcStatusCode Status), LogLimiter> _hiddenLogs = new();
-    private volatile ICallObserver? _observer;
 
     public NullMemberLog NullMemberLog { get; } = new(time, logger);
 
@@ -29,16 +28,12 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
 
     public ILogger Logger => logger;
 
-    /// <summary>Told of each call that ends, except those to RpcNet's own services; null while nobody measures.</summary>
-    public ICallObserver? Observer
-    {
-        get => _observer;
-        set => _observer = value;
-    }
+    /// <summary>Told of all calls but those to RpcNet's own services; null if no operator can watch the server.</summary>
+    public CallMonitor? Monitor { get; set; }
 
     /// <summary>Runs a call that the <see cref="ServerGate"/> has counted, until its response is serialized. Returns the fault to send instead.</summary>
     public ValueTask<RpcFaultException?> DispatchAsync(IncomingCall call) =>
-        RpcTelemetry.IsServerEnabled || Observer is not null || (call.Trace.Parent ?? call.Trace.Baggage) is not null
+        RpcTelemetry.IsServerEnabled || (call.Trace.Parent ?? call.Trace.Baggage) is not null
             ? RunMeasuredAsync(call)
             : RunAsync(call, time.GetTimestamp());
 
@@ -48,8 +43,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         RpcTelemetry.CallRefused(method?.Descriptor, refusal.Status, logger);
         if (method is { IsBuiltIn: false })
         {
-            var hasCallerLeft = refusal.Status == RpcStatusCode.Cancelled && call.HasCallerLeft;
-            Observer?.OnCallEnded(method.Descriptor, call.RemoteEndPoint, duration: null, refusal.Status, hasCallerLeft);
+            var hasCallerLeft = refusal.Status == RpcStatusCode.Cancelled && HasCallerLeft(call);
+            Monitor?.OnEnded(method, call, startedAt: null, refusal.Status, hasCallerLeft);
             method.Load.CountRefusal(refusal.Status);
         }
     }
@@ -122,7 +117,22 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
         call.CancellationToken.IsCancellationRequested && call.Deadline.HasPassed ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
 
-    private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
+    /// <summary>The fault of a call that the server has told to stop. What its handler returns after that may be incomplete.</summary>
+    private static RpcFaultException? FindInterruption(IncomingCall call)
+    {
+        if (call.IsCancelledByOperator)
+        {
+            return new RpcFaultException(RpcStatusCode.Cancelled, $"An operator cancelled this call of {call.Method.Descriptor.FullName}.");
+        }
+
+        return DeadlineFault(call) ?? (call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null);
+    }
+
+    private static bool HasCallerLeft(IncomingCall call) => call.HasCallerLeft && !call.IsCancelledByOperator;
+
+    /// <remarks>The local door answers with JSON, which has no rule about null members.</remarks>
+    private static RpcFaultException? FindUnreadable(IncomingCall call, RpcFaultException? fault) =>
+        call.NullMember is null || call is LocalCall ? null : NullMemberLog.FindUnreadable(call, fault);
 
     private RpcFaultException HideDiagnostics(RpcMethod method, RpcFaultException fault)
     {
@@ -148,7 +158,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         var started = time.GetTimestamp();
         var method = call.Method.Descriptor;
         call.Span.Begin(call, logger);
-        var fault = await RunAsync(call, call.Span.HasActivity ? time.GetTimestamp() : started).ConfigureAwait(false);
+        var fault = await RunAsync(call, call.Span.Activity is null ? started : time.GetTimestamp()).ConfigureAwait(false);
         if (fault is { SlotTicket: not SlotTickets.None })
         {
             // The call only waits. It's measured where it runs.
@@ -159,23 +169,14 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         call.Span.Confirm(call, logger);
         var activity = call.Span.Take();
         TimeSpan? duration = fault is not null && call.Progress.IsRefusal(fault, method) ? null : time.GetElapsedTime(started);
-
-        // The local door answers with JSON, which has no rule about null members.
-        var unreadable = call is LocalCall ? null : NullMemberLog.FindUnreadable(call, fault);
-        RpcTelemetry.EndServer(activity, method, duration, unreadable ?? fault, logger);
-        if (duration is not null && !call.Method.IsBuiltIn)
-        {
-            var status = unreadable?.Status ?? FindOutcome(call, fault);
-            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, status, call.HasCallerLeft && unreadable is null);
-        }
-
+        RpcTelemetry.EndServer(activity, method, duration, FindUnreadable(call, fault) ?? fault, logger);
         return fault;
     }
 
     /// <summary>The status that the caller has seen. A cancelled handler can throw anything.</summary>
     private RpcStatusCode FindOutcome(IncomingCall call, RpcFaultException? fault)
     {
-        if (fault is null || !call.HasCallerLeft || call.Expiration is { HasExpired: true })
+        if (fault is null || !HasCallerLeft(call) || call.Expiration is { HasExpired: true })
         {
             return fault?.Status ?? RpcStatusCode.Ok;
         }
@@ -191,11 +192,13 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
     private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call, long now)
     {
         var method = call.Method;
+        var monitor = method.IsBuiltIn ? null : Monitor;
         RpcFaultException? fault = null;
         try
         {
             try
             {
+                monitor?.Active.Add(call);
                 fault = await admission.BeginAsync(call, now).ConfigureAwait(false);
                 if (fault is null)
                 {
@@ -209,7 +212,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                     call.Span.Confirm(call, logger);
                     call.Progress = CallProgress.Filtering;
                     await method.Pipeline(call.Context!).ConfigureAwait(false);
-                    fault = DeadlineFault(call) ?? ExpirationFault(call);
+                    fault = FindInterruption(call);
                 }
 
                 // A result or a declared error may read scoped services while it's serialized, as a lazy query does.
@@ -242,13 +245,26 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         }
         finally
         {
+            ActiveCalls.Remove(call);
             admission.Leave(call, fault);
         }
 
-        fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
-        if (fault is { SlotTicket: SlotTickets.None } && call.Progress.IsRefusal(fault, method.Descriptor))
+        fault = FindInterruption(call) ?? fault;
+        if (fault is { SlotTicket: not SlotTickets.None })
+        {
+            // The call only waits. It's counted where it runs.
+            return fault;
+        }
+
+        if (fault is not null && call.Progress.IsRefusal(fault, method.Descriptor))
         {
             CountRefusal(method, call, fault);
+        }
+        else if (monitor is not null)
+        {
+            var unreadable = FindUnreadable(call, fault);
+            var hasCallerLeft = fault is not null && unreadable is null && HasCallerLeft(call);
+            monitor.OnEnded(method, call, now, unreadable?.Status ?? FindOutcome(call, fault), hasCallerLeft);
         }
 
         return fault;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RpcNet.Memory;
 using RpcNet.Serialization;
 
@@ -31,6 +32,7 @@ internal abstract class LocalCall : IncomingCall
         _dispatcher = dispatcher;
         _server = server;
         _memory = memory;
+        OuterActivity = Activity.Current;
         if (TryEnter() is { } refusal)
         {
             return refusal;

@@ -1,3 +1,5 @@
+using RpcNet.Statistics;
+
 namespace RpcNet.Server.Internal;
 
 /// <summary>What operators see of a method's capacity.</summary>
@@ -8,6 +10,7 @@ internal sealed class MethodLoad
     private int _waiting;
     private long _refused;
     private long _answers;
+    private CallWindow? _ended;
 
     /// <summary>Raised for each call that finds no room, and when overload begins. Handlers must be quick.</summary>
     public event Action? Full;
@@ -30,6 +33,9 @@ internal sealed class MethodLoad
     /// <summary>The slots of queues that the service has itself, such as those of chat models; null for none.</summary>
     public int? OwnSlots { get; set; }
 
+    /// <summary>Null until a call has ended at a server that operators can watch.</summary>
+    public CallWindow? Ended => Volatile.Read(ref _ended);
+
     public MethodSlots Limit { get; } = new();
 
     /// <summary>Whether overload control refuses some of the method's calls.</summary>
@@ -44,6 +50,16 @@ internal sealed class MethodLoad
                 Full?.Invoke();
             }
         }
+    }
+
+    public CallWindow GetEnded(TimeProvider time)
+    {
+        if (_ended is null)
+        {
+            Interlocked.CompareExchange(ref _ended, new CallWindow(time), comparand: null);
+        }
+
+        return _ended;
     }
 
     public void CountRefusal(RpcStatusCode status)

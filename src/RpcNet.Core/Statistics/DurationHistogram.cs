@@ -1,9 +1,13 @@
-namespace RpcNet.Diagnostics;
+namespace RpcNet.Statistics;
 
 /// <summary>Counts durations in buckets that grow by a fixed factor, from 1 µs up. All members may be called concurrently.</summary>
 /// <param name="bucketsPerOctave">The default is a step of 19 %. Members send their counts in these buckets, so it can't change.</param>
-internal sealed class DurationHistogram(int bucketsPerOctave = 4)
+internal sealed class DurationHistogram(int bucketsPerOctave = DurationHistogram.DefaultBucketsPerOctave)
 {
+    public const int DefaultBuckets = (Octaves * DefaultBucketsPerOctave) + 1;
+
+    private const int DefaultBucketsPerOctave = 4;
+
     /// <summary>The last bucket begins at 2⁴⁰ µs, 13 days.</summary>
     private const int Octaves = 40;
 
@@ -23,7 +27,10 @@ internal sealed class DurationHistogram(int bucketsPerOctave = 4)
         return sum;
     }
 
-    public void Add(TimeSpan duration) => Add((int)(Math.Log2(Math.Max(1, duration.TotalMicroseconds)) * bucketsPerOctave), count: 1);
+    public static int BucketOf(TimeSpan duration, int bucketsPerOctave = DefaultBucketsPerOctave) =>
+        (int)(Math.Min(Math.Log2(Math.Max(1, duration.TotalMicroseconds)), Octaves) * bucketsPerOctave);
+
+    public void Add(TimeSpan duration) => Add(BucketOf(duration, bucketsPerOctave), count: 1);
 
     /// <summary>Adds the <see cref="Buckets"/> of a histogram that has the same step.</summary>
     public void Add(IEnumerable<KeyValuePair<int, long>> buckets)
