@@ -4,6 +4,7 @@ using RpcNet.ClusterBenchmarks.Balancing;
 using RpcNet.ClusterBenchmarks.Caches;
 using RpcNet.ClusterBenchmarks.Failover;
 using RpcNet.ClusterBenchmarks.Models;
+using RpcNet.ClusterBenchmarks.Watching;
 #endif
 using RpcNet.ClusterBenchmarks.Start;
 
@@ -15,6 +16,7 @@ const string Usage = """
       agents      calls that a member relays to an agent, and idle agents
       caches      cache invalidation, beside Redis; needs redis-server
       models      the time to a model's first word
+      watching    what the counts and lists for operators add to a call
       start       the start of a host, and idle members
     """;
 
@@ -31,6 +33,8 @@ switch (args)
         return await CachesCommand.RunAsync(rest);
     case ["models"]:
         return await ModelsCommand.RunAsync();
+    case ["watching"]:
+        return await WatchingCommand.RunAsync();
 #endif
     case ["start", .. var rest]:
         return await StartCommand.RunAsync(rest);

@@ -38,7 +38,8 @@ public sealed class ToolPageTests
         | `call` | Each result. A `Stream` prints as base64 chunks, and null prints nothing. |
         | `members` | An object with `members`, `roles`, `problems`, `singletons` and any `agents`. Missing and stopped agents are in `awayAgents`. `agentProblem` means that the list may be incomplete. A busy member has `loads`. |
         | `members --watch` | An object per change. A removed member has the `state` `gone`. An agent's line is `{"agent":{…}}` or `{"awayAgent":{…}}`. An empty `agentProblem` means that the list is complete again. |
-        | `top` | An object per interval, including `methods`, `roles`, `problems`, `callers`, `canary`, `capacity` and `memory` |
+        | `top` | An object per interval, including `methods`, `roles`, `problems`, `callers`, `canary`, `capacity` and `memory`. A method's `calls` cover its last `seconds`. |
+        | `calls` | An object with `running` and `failed` |
         | `events` | An object per event, with `time`, `kind`, `member`, `observer` and `text` |
         | `drain --wait` | An object that includes `callsEnded` |
         """;

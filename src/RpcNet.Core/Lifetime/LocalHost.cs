@@ -31,7 +31,7 @@ internal sealed class LocalHost
     public string? ClusterName { get; set; }
 
     /// <summary>Null outside a cluster.</summary>
-    public OpenCalls? OpenCalls { get; init; }
+    public OpenCalls? OpenCalls { get; set; }
 
     /// <summary>Completes when the application has started.</summary>
     public Task Ready => _ready.Task;
