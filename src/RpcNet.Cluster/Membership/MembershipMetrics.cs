@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using RpcNet.Cluster.Swim;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cluster;
 
@@ -12,6 +13,7 @@ internal static class MembershipMetrics
 {
     private static readonly ConcurrentDictionary<ClusterNode, byte> Nodes = new();
     private static readonly Meter Meter = new("RpcNet.Cluster");
+    private static readonly LabelLimit Peers = new();
 
     static MembershipMetrics()
     {
@@ -56,16 +58,17 @@ internal static class MembershipMetrics
 
     private static List<Measurement<double>> MeasurePhi(ClusterNode node) => node.Loop.Read((machine, now) =>
     {
-        var measured = new List<Measurement<double>>();
+        var highest = new Dictionary<string, double>();
         foreach (var member in machine.Monitored)
         {
             if (machine.Phi(now, member.Id) is { } phi)
             {
-                measured.Add(new Measurement<double>(phi, TagOf(node), new("rpcnet.peer", member.Id.Value)));
+                var peer = Peers.Apply(member.Id.Value);
+                highest[peer] = Math.Max(phi, highest.GetValueOrDefault(peer));
             }
         }
 
-        return measured;
+        return highest.Select(p => new Measurement<double>(p.Value, TagOf(node), new("rpcnet.peer", p.Key))).ToList();
     }) ?? [];
 
     private static IEnumerable<Measurement<int>> MeasureMembers(ClusterNode node) => node.Members

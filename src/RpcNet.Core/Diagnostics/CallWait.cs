@@ -60,7 +60,7 @@ internal sealed class CallWait
         SetCounted(false);
         var duration = _time.GetElapsedTime(_startedAt, _pausedAt ?? _time.GetTimestamp());
         _activity?.SetEndTime(_activity.StartTimeUtc + duration);
-        RpcTelemetry.EndWait(_activity, _method, _isAtClient ? "client" : "server", outcome, duration, _logger);
+        RpcTelemetry.EndWait(_activity, _method, _isAtClient, outcome, duration, _logger);
     }
 
     /// <summary>At a server, a waiting call already counts as a call in flight.</summary>

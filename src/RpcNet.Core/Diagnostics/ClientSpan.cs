@@ -24,7 +24,7 @@ internal sealed class ClientSpan(Activity? activity)
     public void OnHedged(IPEndPoint server) => AddEvent("rpcnet.attempt.hedged", server, status: null);
 
     /// <summary>Adds the attributes that the call's metric doesn't have.</summary>
-    /// <param name="target">The target's name, unless <c>server.address</c> has it.</param>
+    /// <param name="target">The target's name; null if the target is an address.</param>
     public void End(string? target)
     {
         if (activity is { IsAllDataRequested: true })

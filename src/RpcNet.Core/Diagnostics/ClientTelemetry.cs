@@ -14,7 +14,7 @@ namespace RpcNet.Diagnostics;
 /// <param name="logger">Where failures of listeners go.</param>
 internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHost? host, TimeProvider time, ILogger logger)
 {
-    private readonly RpcPeer? _address = address is null ? null : RpcPeer.From(address);
+    private readonly RpcPeer _server = address is null ? new RpcPeer(target, Port: null) : RpcPeer.From(address);
     private OpenCalls.Row? _lastRow;
 
     /// <summary>Returns null if the method's calls aren't counted.</summary>
@@ -102,16 +102,15 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
 
     /// <summary>Starts a span, whose activity becomes the current one. Returns null if nothing listens any more.</summary>
     public ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
-        ? new ClientSpan(RpcTelemetry.StartClient(method, _address ?? new RpcPeer(target, Port: null), logger)) { Server = address as IPEndPoint }
+        ? new ClientSpan(RpcTelemetry.StartClient(method, _server, logger)) { Server = address as IPEndPoint }
         : null;
 
     public void End(ClientSpan? span, RpcMethod method, TimeSpan duration, Exception? error)
     {
         if (span is not null)
         {
-            var server = _address ?? (span.Server is { } last ? RpcPeer.From(last) : new RpcPeer(target, Port: null));
-            span.End(_address is null ? target : null);
-            RpcTelemetry.EndClient(span.Activity, method, server, duration, error, logger);
+            span.End(address is null ? target : null);
+            RpcTelemetry.EndClient(span.Activity, method, _server, duration, error, logger);
         }
     }
 }

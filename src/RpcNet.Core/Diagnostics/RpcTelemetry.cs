@@ -140,16 +140,20 @@ internal static partial class RpcTelemetry
     /// <summary>Ends the span of an outgoing call and records its duration.</summary>
     public static void EndClient(Activity? activity, RpcMethod method, in RpcPeer peer, TimeSpan duration, Exception? error, ILogger logger)
     {
-        TagList tags = default;
-        AddOutcome(ref tags, method, StatusOf(error), isError: error is not null);
-        AddServer(ref tags, peer);
-        if (IsRefusal(error))
+        if (ClientDuration.Enabled && !BuiltInServices.Contains(method))
         {
-            tags.Add("rpcnet.refused", "true");
+            var name = ClientLabels.GetMethod(method);
+            TagList labels = default;
+            AddClientOutcome(ref labels, name, ClientLabels.GetTarget(peer, name), error);
+            Record(ClientDuration, method, duration, labels, logger);
         }
 
-        Record(ClientDuration, method, duration, tags, logger);
-        End(activity, tags, error, logger);
+        if (activity is not null)
+        {
+            TagList tags = default;
+            AddClientOutcome(ref tags, method.FullName, peer, error);
+            End(activity, tags, error, logger);
+        }
     }
 
     /// <summary>Ends the span of an incoming call and records its duration. A refused call has no duration.</summary>
@@ -158,7 +162,7 @@ internal static partial class RpcTelemetry
         var isError = fault?.Status is RpcStatusCode.Unknown or RpcStatusCode.DeadlineExceeded or RpcStatusCode.Unimplemented
             or RpcStatusCode.Internal or RpcStatusCode.Unavailable or RpcStatusCode.DataLoss;
         TagList tags = default;
-        AddOutcome(ref tags, method, StatusOf(fault), isError);
+        AddOutcome(ref tags, method.FullName, StatusOf(fault), isError);
         Record(ServerDuration, method, duration, tags, logger);
         End(activity, tags, isError ? fault : null, logger);
     }
@@ -173,10 +177,11 @@ internal static partial class RpcTelemetry
     }
 
     /// <summary>Ends the span of a wait and records its duration.</summary>
-    public static void EndWait(Activity? activity, RpcMethod method, string side, string outcome, TimeSpan duration, ILogger logger)
+    public static void EndWait(Activity? activity, RpcMethod method, bool isAtClient, string outcome, TimeSpan duration, ILogger logger)
     {
-        TagList tags = [new("rpc.method", method.FullName), new("rpcnet.wait.side", side), new("rpcnet.wait.outcome", outcome)];
-        Record(WaitDuration, method, duration, tags, logger);
+        TagList tags = [new("rpcnet.wait.side", isAtClient ? "client" : "server"), new("rpcnet.wait.outcome", outcome)];
+        var name = isAtClient ? ClientLabels.GetMethod(method) : method.FullName;
+        Record(WaitDuration, method, duration, [new("rpc.method", name), tags[0], tags[1]], logger);
         End(activity, tags, error: null, logger);
     }
 
@@ -232,12 +237,22 @@ internal static partial class RpcTelemetry
         }
     }
 
+    private static void AddClientOutcome(ref TagList tags, string method, in RpcPeer peer, Exception? error)
+    {
+        AddOutcome(ref tags, method, StatusOf(error), isError: error is not null);
+        AddServer(ref tags, peer);
+        if (IsRefusal(error))
+        {
+            tags.Add("rpcnet.refused", "true");
+        }
+    }
+
     // By reference, because the list is large and each call has one.
-    private static void AddOutcome(ref TagList tags, RpcMethod method, RpcStatusCode status, bool isError)
+    private static void AddOutcome(ref TagList tags, string method, RpcStatusCode status, bool isError)
     {
         var name = NameOf(status);
         tags.Add("rpc.system.name", System);
-        tags.Add("rpc.method", method.FullName);
+        tags.Add("rpc.method", method);
         tags.Add("rpc.response.status_code", name);
         if (isError)
         {
@@ -308,9 +323,15 @@ internal static partial class RpcTelemetry
     private static partial void LogListenerFailed(ILogger logger, Exception exception);
 }
 
-/// <summary>A server's address for tags. The port is boxed only once.</summary>
+/// <summary>
+/// A target as the application gave it, for <c>server.address</c> and <c>server.port</c>. It's never the server that a call
+/// was sent to, which only spans have, as <c>network.peer.address</c>. The port is boxed only once.
+/// </summary>
 internal readonly record struct RpcPeer(string Address, object? Port)
 {
+    /// <summary>Tells targets apart.</summary>
+    public string Key { get; } = Port is null ? Address : $"{Address}:{Port}";
+
     public static RpcPeer From(EndPoint endPoint) => endPoint switch
     {
         IPEndPoint ip => new(ip.Address.ToString(), ip.Port),

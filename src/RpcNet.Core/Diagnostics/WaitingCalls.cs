@@ -10,7 +10,7 @@ internal static class WaitingCalls
     private static readonly ConcurrentDictionary<string, int> s_counts = new();
 
     public static void Add(RpcMethod method, int calls) =>
-        s_counts.AddOrUpdate(method.FullName, static (_, added) => added, static (_, count, added) => count + added, calls);
+        s_counts.AddOrUpdate(ClientLabels.GetMethod(method), static (_, added) => added, static (_, count, added) => count + added, calls);
 
     public static IEnumerable<Measurement<int>> Measure() =>
         s_counts.Select(static c => new Measurement<int>(c.Value, new KeyValuePair<string, object?>("rpc.method", c.Key)));

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Security.Cryptography.X509Certificates;
 using RpcNet.Diagnostics;
 
 namespace RpcNet.Hosting.Certificates;
@@ -8,6 +9,9 @@ namespace RpcNet.Hosting.Certificates;
 internal static class CertificateMetrics
 {
     private static readonly ConcurrentDictionary<object, (Func<CertificateSet> Read, TimeProvider Time)> s_hosts = new();
+
+    // Some authorities put a serial number into the subject of each certificate.
+    private static readonly LabelLimit s_subjects = new();
 
     static CertificateMetrics() => RpcTelemetry.Meter.CreateObservableGauge(
         "rpcnet.certificate.time_to_expiry",
@@ -26,8 +30,11 @@ internal static class CertificateMetrics
             .SelectMany(static roots => roots ?? []);
 
         // A renewed authority is trusted beside the old one for a while, often under the same subject.
-        return presented.GroupBy(static c => c.Subject, (subject, all) => Create("own", subject, all.Min(static c => c.NotAfter)))
-            .Concat(trusted.GroupBy(static c => c.Subject, (subject, all) => Create("trusted", subject, all.Max(static c => c.NotAfter))));
+        var renewed = trusted.GroupBy(static c => c.Subject, static (_, all) => all.MaxBy(static c => c.NotAfter)!);
+        return MeasureEarliest("own", presented).Concat(MeasureEarliest("trusted", renewed));
+
+        IEnumerable<Measurement<double>> MeasureEarliest(string use, IEnumerable<X509Certificate2> certificates) => certificates
+            .GroupBy(c => s_subjects.Apply(c.Subject, use), (subject, all) => Create(use, subject, all.Min(static c => c.NotAfter)));
 
         Measurement<double> Create(string use, string subject, DateTimeOffset end) =>
             new((end - now).TotalSeconds, new("rpcnet.certificate.use", use), new("rpcnet.certificate.subject", subject));

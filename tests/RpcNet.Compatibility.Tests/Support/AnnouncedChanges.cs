@@ -6,6 +6,7 @@ public static class AnnouncedChanges
     private static readonly Dictionary<string, string> NamesByDifference = new()
     {
         ["1114 has the property MaxForwarded"] = "MaxForwarded",
+        ["rpc.client.call.duration has the tag server.port"] = "server.port",
         ["RpcNet.Transports.Ngtcp2.Ngtcp2TransportOptions.IoThreads = 1"] = "IoThreads",
         ["RpcNet.Hosting.RpcNetTransportOptions.IoThreads = 1"] = "IoThreads",
         ["RpcNet:Transport:IoThreads: default was 1 and is 0"] = "IoThreads",

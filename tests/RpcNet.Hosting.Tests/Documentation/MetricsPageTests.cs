@@ -16,6 +16,9 @@ public sealed class MetricsPageTests
 
         Each entry gives a metric's name, kind, unit, description and attributes. [Telemetry](../operate/telemetry.md)
         explains how to export the metrics. This page is generated from the instruments.
+
+        `server.address` is a call's target. A process names 300 pairs of method and target, 1,000 methods, and
+        1,900 workers, peers or agents. Further names become `_OTHER`.
         """;
 
     private const string CallsNotes = """

@@ -76,7 +76,8 @@ public sealed class AttemptSpanTests : IAsyncDisposable
         Assert.All(_spans.Of(ActivityKind.Server), s => Assert.Equal(client.SpanId, s.ParentSpanId));
         Assert.Equal((ActivityStatusCode.Unset, "OK", null), (client.Status, client.GetTagItem("rpc.response.status_code"), client.GetTagItem("error.type")));
         Assert.Equal("cluster:role=worker", client.GetTagItem("rpcnet.target"));
-        Assert.Equal(client.GetTagItem("server.port"), client.GetTagItem("network.peer.port"));
+        Assert.Equal(("cluster:role=worker", null), (client.GetTagItem("server.address"), client.GetTagItem("server.port")));
+        Assert.Contains($"{client.GetTagItem("network.peer.address")}:{client.GetTagItem("network.peer.port")}", _hosts.Select(static h => $"{h.EndPoint}"));
         var attempt = Assert.Single(client.Events);
         Assert.Equal(expectedEvent, attempt.Name);
 

@@ -354,7 +354,7 @@ internal sealed class EndpointPool : IAsyncDisposable
     {
         if (RoutingMetrics.Selections.Enabled)
         {
-            RoutingMetrics.Selections.Add(1, new KeyValuePair<string, object?>("rpcnet.worker", endpoint.Name));
+            RoutingMetrics.CountSelection(endpoint.Name);
         }
 
         OnDecision(RoutingDecisionKind.Selected, endpoint, method: null, reason: null);

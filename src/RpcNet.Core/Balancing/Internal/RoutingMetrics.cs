@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Balancing;
 
@@ -6,6 +7,7 @@ namespace RpcNet.Balancing;
 internal static class RoutingMetrics
 {
     private static readonly Meter Meter = new("RpcNet.Cluster.Routing");
+    private static readonly LabelLimit Workers = new();
 
     public static Counter<long> Selections { get; } = Meter.CreateCounter<long>(
         "rpcnet.worker.selections", "{call}", "Calls for which a server was selected, by the server's name (rpcnet.worker).");
@@ -27,4 +29,7 @@ internal static class RoutingMetrics
 
     public static Counter<long> RetriesRefused { get; } = Meter.CreateCounter<long>(
         "rpcnet.client.retries_refused", "{call}", "Retries and hedged requests refused by the retry budget.");
+
+    public static void CountSelection(string worker) =>
+        Selections.Add(1, new KeyValuePair<string, object?>("rpcnet.worker", Workers.Apply(worker)));
 }

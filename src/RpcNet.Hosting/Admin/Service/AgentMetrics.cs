@@ -7,10 +7,12 @@ namespace RpcNet.Hosting.Admin;
 /// <summary>Measures the agents of the whole cluster, at each member that accepts agents.</summary>
 internal static class AgentMetrics
 {
-    /// <summary>The most agents that a metric names. OpenTelemetry drops the attributes of more than 2,000 series.</summary>
+    /// <summary>The most agents that a metric names at one time.</summary>
     private const int MaxNamed = 500;
 
     private static readonly ConcurrentDictionary<AgentRoster, Source> s_sources = new();
+    private static readonly LabelLimit s_missingNames = new();
+    private static readonly LabelLimit s_expiryNames = new();
 
     static AgentMetrics()
     {
@@ -38,13 +40,15 @@ internal static class AgentMetrics
     }
 
     private static IEnumerable<Measurement<int>> ListMissing(Source source) => source.Expected.Take(MaxNamed)
-        .Select(a => new Measurement<int>(a.IsMissing ? 1 : 0, source.Node, NameOf(a)));
+        .GroupBy(static a => s_missingNames.Apply(a.Name), static a => a.IsMissing ? 1 : 0)
+        .Select(g => new Measurement<int>(g.Max(), source.Node, NameOf(g.Key)));
 
     private static IEnumerable<Measurement<double>> ListExpiries(Source source) => source.Expected
         .Where(static a => a.CertificateExpires is not null).OrderBy(static a => a.CertificateExpires).Take(MaxNamed)
-        .Select(a => new Measurement<double>((a.CertificateExpires!.Value - source.Time.GetUtcNow()).TotalSeconds, source.Node, NameOf(a)));
+        .GroupBy(static a => s_expiryNames.Apply(a.Name), static a => a.CertificateExpires!.Value)
+        .Select(g => new Measurement<double>((g.Min() - source.Time.GetUtcNow()).TotalSeconds, source.Node, NameOf(g.Key)));
 
-    private static KeyValuePair<string, object?> NameOf(KnownAgent agent) => new("rpcnet.agent", agent.Name);
+    private static KeyValuePair<string, object?> NameOf(string agent) => new("rpcnet.agent", agent);
 
     private sealed record Source(AgentRoster Roster, string NodeId, TimeProvider Time)
     {
