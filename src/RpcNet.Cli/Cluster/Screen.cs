@@ -1,5 +1,4 @@
 using RpcNet.Cli.Commands;
-using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Cluster;
 
@@ -45,7 +44,7 @@ internal sealed class Screen(ToolConsole console)
         var all = lines.SelectMany(line => Wrap(line, width)).ToList();
         var visible = all.Count <= height ? all : [.. all.Take(height - 1), $"… {all.Count - height + 1} more lines"];
         return [.. visible.Concat(Enumerable.Repeat("", Math.Max(0, Math.Min(before, height) - visible.Count)))
-            .Select(l => OutputText.Escape(l, width).PadRight(width))];
+            .Select(l => Cells.Pad(Cells.Cut(l, width), width))];
     }
 
     /// <summary>Breaks a line between words. A word that's wider than the terminal gets a line of its own.</summary>
@@ -54,7 +53,7 @@ internal sealed class Screen(ToolConsole console)
         var current = "";
         foreach (var word in line.Split(' '))
         {
-            if (word.Length > 0 && current.Length + word.Length > width && !string.IsNullOrWhiteSpace(current))
+            if (word.Length > 0 && Cells.Count(current + word) > width && !string.IsNullOrWhiteSpace(current))
             {
                 yield return current.TrimEnd();
                 current = "  ";

@@ -1,3 +1,4 @@
+using RpcNet.Cli.Commands;
 using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Cluster;
@@ -17,12 +18,12 @@ internal sealed class Table(params string[] headings)
     public IEnumerable<string> ToLines(int width)
     {
         var columns = Enumerable.Range(0, headings.Length).Where(c => _rows.Exists(r => r[c].Length > 0)).ToList();
-        var widths = columns.ToDictionary(static c => c, c => Math.Max(headings[c].Length, _rows.Max(r => r[c].Length)));
+        var widths = columns.ToDictionary(static c => c, c => _rows.Prepend(headings).Max(r => Cells.Count(r[c])));
         while (columns.Count > MinColumns && columns.Sum(c => widths[c] + Gap.Length) - Gap.Length > width)
         {
             columns.RemoveAt(columns.Count - 1);
         }
 
-        return _rows.Prepend(headings).Select(row => string.Join(Gap, columns.Select(c => row[c].PadRight(widths[c]))).TrimEnd());
+        return _rows.Prepend(headings).Select(row => string.Join(Gap, columns.Select(c => Cells.Pad(row[c], widths[c]))).TrimEnd());
     }
 }

@@ -1,3 +1,4 @@
+using RpcNet.Cli.Commands;
 using RpcNet.Descriptions.Internal;
 using RpcNet.JsonForms;
 
@@ -45,10 +46,10 @@ internal sealed class TypeText
 
     public void WriteMembers(SchemaMembers members, TextWriter output)
     {
-        var width = members.All.Max(static m => (int?)m.Name.Length) ?? 0;
+        var width = members.All.Max(static m => (int?)Cells.Count(m.Name)) ?? 0;
         foreach (var member in members.All)
         {
-            output.WriteLine($"  {member.Name.PadRight(width)}  {Format(member.Schema)}{(member.IsRequired || member.Schema.AllowsNull ? "" : ", optional")}");
+            output.WriteLine($"  {Cells.Pad(member.Name, width)}  {Format(member.Schema)}{(member.IsRequired || member.Schema.AllowsNull ? "" : ", optional")}");
         }
     }
 
