@@ -112,6 +112,13 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     }
 
     [Fact]
+    public void Ngtcp2_BringsItsChoiceOfTheBaseImage()
+    {
+        using var package = packages.Open("RpcNet.Transports.Ngtcp2", "nupkg");
+        Assert.NotNull(package.GetEntry("buildTransitive/net11.0/RpcNet.Transports.Ngtcp2.targets"));
+    }
+
+    [Fact]
     public void Cli_IsATool()
     {
         using var package = packages.Open("RpcNet.Cli", "nupkg");
