@@ -5,6 +5,7 @@ x-container: &container
   user: "${CERTS_UID:-1654}"           # the owner of ./certs, because only the owner can read the keys
   restart: unless-stopped
   stop_grace_period: 45s               # the default, 10 s, is too short for a server that drains
+  mem_limit: 512m                      # .NET's heap limit and RpcNet's memory budget follow from it
 
 x-member: &member
   RpcNet__Listen__Address: 0.0.0.0:61000

@@ -1,4 +1,5 @@
 # Directors, workers and a web front end. docs/operate/kubernetes.md explains it.
+# Use "kubectl apply --server-side". A client-side apply damages a port that has both UDP and TCP when it changes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

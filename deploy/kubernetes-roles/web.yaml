@@ -19,7 +19,7 @@ spec:
   template:
     metadata: { labels: { app: orders-web } }
     spec:
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 55    # the preStop pause counts toward it
       securityContext:                 # 1654 is the user "app" of the .NET images
         runAsNonRoot: true
         runAsUser: 1654
@@ -31,6 +31,11 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+          resources:
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 512Mi }  # .NET's heap limit and RpcNet's memory budget follow from it
+          lifecycle:                   # serves until the Service has stopped sending requests; needs Kubernetes 1.30
+            preStop: { sleep: { seconds: 10 } }
           ports:
             - { name: http, containerPort: 8080 }
           env:

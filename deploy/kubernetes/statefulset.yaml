@@ -25,6 +25,9 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+          resources:                   # no CPU limit, because a throttled member answers probes late
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 512Mi }  # .NET's heap limit and RpcNet's memory budget follow from it
           ports:
             - { name: rpcnet, containerPort: 61000, protocol: UDP }
             - { name: rpcnet-tcp, containerPort: 61000, protocol: TCP }

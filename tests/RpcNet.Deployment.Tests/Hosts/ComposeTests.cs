@@ -44,6 +44,9 @@ public sealed class ComposeTests
         await bed.AssertNoFailuresAsync();
     }
 
+    [Fact]
+    public void Services_All_HaveAMemoryLimit() => Assert.All(ReadServices().Values, static s => Assert.NotNull(s.MemLimit));
+
     private static async Task<Pod> StartAsync(TestBed bed, string name, Service service)
     {
         // As in Compose, the service's name isn't the container's host name, so only the name server knows it.
@@ -75,5 +78,7 @@ public sealed class ComposeTests
         public required Dictionary<string, string> Environment { get; init; }
 
         public required List<string> Volumes { get; init; }
+
+        public string? MemLimit { get; init; }
     }
 }

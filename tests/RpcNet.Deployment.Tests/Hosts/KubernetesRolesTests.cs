@@ -70,6 +70,47 @@ public sealed class KubernetesRolesTests
             pod.Containers[0].Env.Select(static v => $"{v.Name}={v.Value ?? v.ValueFrom.FieldRef.FieldPath}");
     }
 
+    [Fact]
+    public void Pods_All_ReserveTheMemoryThatTheirBudgetAssumes()
+    {
+        foreach (var pod in new[] { KubernetesManifest.Member, Workers.Spec.Template.Spec, Web.Spec.Template.Spec })
+        {
+            var resources = Assert.Single(pod.Containers).Resources;
+            Assert.NotNull(resources);
+            Assert.Equal(resources.Limits["memory"], resources.Requests["memory"]);
+
+            // The smallest container that docs/decide/limits.md recommends.
+            Assert.InRange(resources.Limits["memory"].ToInt64(), 256 << 20, long.MaxValue);
+            Assert.Contains("cpu", resources.Requests.Keys);
+            Assert.DoesNotContain("cpu", resources.Limits.Keys);
+        }
+    }
+
+    [Fact]
+    public void FrontEnd_BeforeItStops_PausesWithoutAShellAndKeepsItsTimeToDrain()
+    {
+        var pod = Web.Spec.Template.Spec;
+
+        var pause = Assert.Single(pod.Containers).Lifecycle?.PreStop?.Sleep;
+
+        Assert.NotNull(pause);
+        Assert.InRange(pause.Seconds, 1, long.MaxValue);
+        Assert.Equal(KubernetesManifest.Member.TerminationGracePeriodSeconds, pod.TerminationGracePeriodSeconds - pause.Seconds);
+    }
+
+    /// <summary>A client-side apply merges ports by their number alone: https://github.com/kubernetes/kubernetes/issues/105610</summary>
+    [Fact]
+    public void Manual_EachApply_IsServerSide()
+    {
+        var commands = Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .SelectMany(File.ReadLines)
+            .Where(static line => line.Contains("kubectl apply", StringComparison.Ordinal))
+            .ToList();
+
+        Assert.NotEmpty(commands);
+        Assert.All(commands, static line => Assert.Contains("--server-side", line, StringComparison.Ordinal));
+    }
+
     private static async Task<Pod> StartAsync(TestBed bed, string name, V1PodSpec spec, string? image = null)
     {
         var certificate = CertificateOf(spec);
