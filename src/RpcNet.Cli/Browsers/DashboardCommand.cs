@@ -32,6 +32,9 @@ internal static class DashboardCommand
         {
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
             await using var closing = client.ConfigureAwait(false);
+
+            // The member may stop before a browser comes, and then the client must know the others.
+            await client.TryReadAsync(token).ConfigureAwait(false);
             await ServeAsync(client, result.GetValue(port), console, token).ConfigureAwait(false);
             return ExitCodes.Interrupted;
         });

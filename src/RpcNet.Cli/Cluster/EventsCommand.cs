@@ -22,14 +22,14 @@ internal static class EventsCommand
                 return ExitCodes.Ok;
             }
 
-            var (server, printed) = (client.Address, DateTimeOffset.MinValue);
+            var (observer, printed) = ("", DateTimeOffset.MinValue);
             await foreach (var view in client.FollowAsync(request, token).ConfigureAwait(false))
             {
                 var events = view.Last.Events;
-                if (server != client.Address)
+                if (observer != view.Last.Observer)
                 {
                     // Another member answers since the first one stopped, and begins with the last hour again.
-                    server = client.Address;
+                    observer = view.Last.Observer;
                     events.RemoveAll(e => e.Time <= printed);
                 }
 
