@@ -80,6 +80,10 @@ internal sealed record ClusterUpdate
     /// <summary>Null if there's no news about agents.</summary>
     [Key(10)]
     public AgentUpdate? Agents { get; init; }
+
+    /// <summary>Earlier events may be missing, because no member that was asked remembers them. Null from a member with 0.6.</summary>
+    [Key(11)]
+    public DateTimeOffset? EventsSince { get; init; }
 }
 
 /// <summary>A member. What only the member itself can tell is missing until it has answered the observer.</summary>

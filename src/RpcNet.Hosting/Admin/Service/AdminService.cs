@@ -42,6 +42,7 @@ internal sealed class AdminService(
                 HasQuorum = node.HasQuorum,
                 Cluster = node.ClusterName,
                 Environment = environment,
+                EventsSince = round.EventsSince,
                 FormerRoles = journal.History.FindFormerRoles(time.GetUtcNow() - Journal.Retention),
             };
             if (changes.Next(round, journal, header) is { } update)

@@ -101,7 +101,8 @@ internal sealed class ClusterObserver(
         try
         {
             using var timer = new PeriodicTimer(Tick, time);
-            var history = new History(node.Members.Where(static m => !m.IsLocal).MinBy(static m => m.Generation)?.Identity, time.GetUtcNow());
+            var witness = node.Members.Where(static m => m is { IsLocal: false, State: MemberState.Alive }).MinBy(static m => m.Generation);
+            var history = new History(witness?.Identity, time.GetUtcNow());
             var askAt = Now;
             while (true)
             {
@@ -118,7 +119,10 @@ internal sealed class ClusterObserver(
                 cancellationToken.ThrowIfCancellationRequested();
                 Update(members, history);
                 var last = round;
-                _latest = round = new Round(last.Questions + (isTurn ? 1 : 0), [.. members.Values], last.Events);
+                _latest = round = new Round(last.Questions + (isTurn ? 1 : 0), [.. members.Values], last.Events)
+                {
+                    EventsSince = FindEventsSince(history, last.Events),
+                };
                 last.End(isLast: false);
                 await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -134,6 +138,19 @@ internal sealed class ClusterObserver(
 
         await Task.WhenAll(members.Values.Select(static m => m.Asking)).ConfigureAwait(false);
         round.End(isLast: true);
+    }
+
+    /// <summary>The witness's events end where the journal began, so they help only while the journal has dropped nothing.</summary>
+    private DateTimeOffset FindEventsSince(History history, RecentItems<AdminEvent> reported)
+    {
+        var since = journal.CompleteSince;
+        if (since == journal.StartedAt && history.EventsSince is { } witnessed && witnessed < since)
+        {
+            since = witnessed;
+        }
+
+        // The witness's events are among the first that are dropped.
+        return reported.FirstAfterGap is null ? since : journal.CompleteSince;
     }
 
     /// <summary>Adds new members and forgets those that are gone.</summary>
@@ -201,13 +218,14 @@ internal sealed class ClusterObserver(
                 history.Tags[id] = tags.ToFrozenDictionary(StringComparer.Ordinal);
             }
 
-            foreach (var e in worker is null ? [] : report.Events)
+            foreach (var e in worker is null ? [] : report.Events.Where(journal.Lacks))
             {
-                // The local journal has the rest.
-                if (!Journal.IsSeenByAll(e.Kind) || e.Time < journal.StartedAt)
-                {
-                    events.Add(e);
-                }
+                events.Add(e);
+            }
+
+            if (request.History)
+            {
+                history.EventsSince = Journal.FindCompleteSince(report);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -282,6 +300,15 @@ internal sealed class ClusterObserver(
     /// <summary>What the oldest other member remembers of the time before this one joined.</summary>
     internal sealed record History(NodeIdentity? Witness, DateTimeOffset ObservedSince)
     {
+        private volatile object? _eventsSince;
+
+        /// <summary>Since when the witness remembers all events; null until it has answered.</summary>
+        public DateTimeOffset? EventsSince
+        {
+            get => (DateTimeOffset?)_eventsSince;
+            set => _eventsSince = value;
+        }
+
         public ConcurrentDictionary<string, DateTimeOffset> Failures { get; } = new(StringComparer.Ordinal);
 
         public ConcurrentDictionary<string, FrozenDictionary<string, string>> Tags { get; } = new(StringComparer.Ordinal);
@@ -309,6 +336,9 @@ internal sealed class ClusterObserver(
 
         /// <summary>What other members have reported.</summary>
         public RecentItems<AdminEvent> Events { get; } = events;
+
+        /// <inheritdoc cref="ClusterUpdate.EventsSince"/>
+        public DateTimeOffset? EventsSince { get; init; }
 
         /// <summary>Completes when there's a newer round, or with true when the observer has stopped.</summary>
         public Task<bool> Ended => _ended.Task;

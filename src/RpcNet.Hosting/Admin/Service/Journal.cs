@@ -19,6 +19,9 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
     /// <summary>When this member began to watch.</summary>
     public DateTimeOffset StartedAt { get; private set; } = DateTimeOffset.MaxValue;
 
+    /// <summary>Since when no event is missing.</summary>
+    public DateTimeOffset CompleteSince => _events.FirstAfterGap?.Time ?? StartedAt;
+
     public MemberHistory History { get; } = new(tags => registry.Value.IsMissed(tags));
 
     /// <summary>The members that this one has ejected.</summary>
@@ -26,6 +29,18 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
 
     /// <summary>Whether every member sees the event for itself.</summary>
     public static bool IsSeenByAll(AdminEventKind kind) => kind is > AdminEventKind.Other and < AdminEventKind.Ejected;
+
+    /// <summary>Since when no event is missing in another member's report with its history.</summary>
+    public static DateTimeOffset FindCompleteSince(MemberReport report) =>
+        report.Events.Count < Capacity ? report.StartedAt : report.Events[0].Time;
+
+    /// <summary>Whether this journal lacks another member's event. A member doesn't see its own arrivals and departures.</summary>
+    public bool Lacks(AdminEvent other)
+    {
+        var isOwnMembership = other.Kind is AdminEventKind.Joined or AdminEventKind.Left or AdminEventKind.Failed
+            && other.Member == node.Value.Local.Id.Value;
+        return !IsSeenByAll(other.Kind) || other.Time < StartedAt || isOwnMembership;
+    }
 
     /// <summary>Returns the events after a cursor, without those that are too old.</summary>
     public List<AdminEvent> ReadAfter(ref long cursor)
@@ -53,9 +68,20 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         StartedAt = time.GetUtcNow();
         registry.Value.Endpoints.StateChanged += OnRouted;
         registry.Value.Endpoints.Removed += (change, _) => _ejections.TryRemove(((Worker)change.Endpoint).Id.Value, out Ejection? _);
+        var olderMembers = new HashSet<NodeIdentity>();
         await foreach (var change in node.Value.SubscribeAsync(stoppingToken).ConfigureAwait(false))
         {
             History.Record(change);
+            if (change is NodeJoined { Member: var member } && member.Generation < node.Value.Local.Generation)
+            {
+                // It was there first, so it hasn't joined: this member has. A generation is the time of a process's start.
+                var isFirstMeeting = olderMembers.Add(member.Identity);
+                if (isFirstMeeting)
+                {
+                    continue;
+                }
+            }
+
             if (EventTexts.Describe(change, GetName) is var (kind, text))
             {
                 var tags = (change as TagsChanged)?.PreviousTags ?? (change as MemberEvent)?.Member.Tags;

@@ -7,6 +7,18 @@ internal sealed class RecentItems<T>(int capacity)
     private readonly Queue<T> _items = new();
     private long _added;
 
+    /// <summary>The oldest item that is left, if older ones were dropped; otherwise the default.</summary>
+    public T? FirstAfterGap
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _added > capacity ? _items.Peek() : default;
+            }
+        }
+    }
+
     public void Add(T item)
     {
         lock (_gate)
