@@ -13,6 +13,9 @@ internal sealed class ClusterWatch : IAsyncDisposable
     private static readonly TimeSpan EventsKept = TimeSpan.FromHours(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>A member with 0.6 reports that all others joined when it met them, which is soon after its start.</summary>
+    private static readonly TimeSpan MeetingTime = TimeSpan.FromSeconds(10);
+
     private readonly IAdminService _admin;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
@@ -21,6 +24,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
     private readonly Task _running;
     private readonly List<AdminEvent> _events = [];
     private ClusterView _view = ClusterView.Empty;
+    private long _appliedAt;
     private string? _problem;
     private Exception? _failure;
 
@@ -126,6 +130,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
 
             _problem = null;
             _view = _view.Apply(update);
+            _appliedAt = _time.GetTimestamp();
             _events.RemoveAll(e => e.Time < update.Time - EventsKept);
             _events.AddRange(update.Events);
             Publish(isComplete ? DescribeAll() : Describe(update) with
@@ -143,7 +148,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
         lock (_gate)
         {
             _problem = problem;
-            Publish(new PageUpdate { Problem = problem, Time = _time.GetUtcNow().ToUnixTimeMilliseconds() });
+            Publish(new PageUpdate { Problem = problem });
         }
     }
 
@@ -170,11 +175,20 @@ internal sealed class ClusterWatch : IAsyncDisposable
     private PageUpdate Describe(ClusterUpdate update) => new()
     {
         Time = update.Time.ToUnixTimeMilliseconds(),
+        Age = (long)_time.GetElapsedTime(_appliedAt).TotalMilliseconds,
+        EventsSince = FindEventsSince(update).ToUnixTimeMilliseconds(),
         Observer = update.Observer,
         HasQuorum = update.HasQuorum,
         Traffic = update.Traffic is null ? null : new PageTraffic(update.Traffic),
         Summary = new PageSummary(_view),
     };
+
+    private DateTimeOffset FindEventsSince(ClusterUpdate update)
+    {
+        var since = update.EventsSince ?? (_view.Members.GetValueOrDefault(update.Observer)?.Since + MeetingTime);
+        var oldestKept = update.Time - EventsKept;
+        return since > oldestKept ? since.Value : oldestKept;
+    }
 
     private static string Serialize(PageUpdate update) => JsonSerializer.Serialize(update, PageJson.Default.PageUpdate);
 }

@@ -11,6 +11,12 @@ internal sealed record PageUpdate
 
     public long Time { get; init; }
 
+    /// <summary>How long this server has had the data. A browser that connects later must not take it for new.</summary>
+    public long Age { get; init; }
+
+    /// <inheritdoc cref="ClusterUpdate.EventsSince"/>
+    public long EventsSince { get; init; }
+
     /// <summary>The id of the member that answers.</summary>
     public string? Observer { get; init; }
 

@@ -14,9 +14,11 @@ internal sealed class TestCluster : IAsyncDisposable
     public WebHost Director => _members["director"];
 
     /// <summary>Where the dashboard is.</summary>
-    public string Page => $"{Director.Address}rpcnet";
+    public string Page => GetPage("director");
 
     public WorkerRegistry Registry => Director.Services.GetRequiredService<WorkerRegistry>();
+
+    public string GetPage(string member) => $"{_members[member].Address}rpcnet";
 
     public static async Task<TestCluster> StartAsync()
     {
@@ -48,13 +50,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 builder.Services.AddHostedService<Customers>();
             }
         },
-        app =>
-        {
-            if (id == "director")
-            {
-                app.MapRpcNetDashboard().AllowAnonymous();
-            }
-        });
+        static app => app.MapRpcNetDashboard().AllowAnonymous());
 
     /// <summary>Ends a member without a good-bye.</summary>
     public async Task KillAsync(string id)

@@ -25,17 +25,32 @@ export async function post(path, body, signal) {
   return await fetch(path, { method: "POST", headers: { "Content-Type": "application/json", "X-RpcNet-Dashboard": "1" }, body: JSON.stringify(body), signal });
 }
 
+// A double click or a held Enter key counts once, whatever is under the pointer or has the focus by then.
+for (const type of ["click", "keydown"]) {
+  document.addEventListener(type, e => {
+    const isRepeated = e.detail > 1 || (e.repeat && e.key === "Enter");
+    if (isRepeated && e.target.closest(type === "click" ? "button:not([data-repeats])" : "button:not([data-repeats]), input")) {
+      e.preventDefault();
+      e.stopPropagation();
+    }
+  }, { capture: true });
+}
+
 export class Actions {
   #dialog = $("confirm");
   #message = $("message");
   #hiding;
+  #opener;
 
   constructor(cluster) {
     this.cluster = cluster;
     const [text, undo, close] = this.#message.children;
     this.parts = { text, undo };
     close.addEventListener("click", () => this.#message.hidden = true);
-    undo.addEventListener("click", () => this.#apply("resume", this.drained));
+    undo.addEventListener("click", () => {
+      this.#opener.focus({ preventScroll: true });
+      this.#apply("resume", this.drained);
+    });
     this.#message.addEventListener("pointerenter", () => clearTimeout(this.#hiding));
   }
 
@@ -51,6 +66,7 @@ export class Actions {
     button.textContent = warning ? `${question.button} anyway` : question.button;
     this.#dialog.returnValue = "";
     this.#dialog.onclose = () => this.#dialog.returnValue === "yes" && this.#apply(action, member);
+    this.#opener = document.activeElement;
     this.#dialog.showModal();
     if (warning) this.#dialog.querySelector("[value=no]").focus();
   }
@@ -58,6 +74,7 @@ export class Actions {
   async #apply(action, member) {
     let text;
     let isDone = false;
+    this.#say("Waiting for the answer …", null);
     try {
       const response = await post("actions", { action, member: member.id });
       isDone = response.ok;
@@ -70,7 +87,7 @@ export class Actions {
 
   #say(text, drained) {
     this.drained = drained;
-    this.parts.text.textContent = /[.!?]$/.test(text) ? text : `${text}.`;
+    this.parts.text.textContent = /[.!?…]$/.test(text) ? text : `${text}.`;
     this.parts.undo.hidden = drained === null;
     this.#message.hidden = false;
     clearTimeout(this.#hiding);

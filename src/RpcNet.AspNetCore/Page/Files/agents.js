@@ -1,6 +1,6 @@
 // The table of agents. There can be thousands, so it has rows only for the first that match the search.
 
-import { $, arrange, el, setAttribute, setText } from "./dom.js";
+import { $, el, setAttribute, setText, showItems } from "./dom.js";
 import { byName, count, span } from "./format.js";
 
 /**
@@ -23,8 +23,6 @@ const order = ["missing", "absent", "connected", "stopped"];
 
 export class AgentsTable {
   #search = /** @type {HTMLInputElement} */ ($("agents-search"));
-  /** @type {Map<string, HTMLElement>} */
-  #rows = new Map();
 
   /**
    * @param {import("./cluster.js").Cluster} cluster
@@ -51,12 +49,8 @@ export class AgentsTable {
     const total = `${found.length < agents.length ? `${found.length} of ` : ""}${count(agents.length, "agent")}`;
     setText($("agents-count"), found.length > maxRows ? `${total}. These are the first ${maxRows}.` : total);
 
-    const rows = new Map(found.slice(0, maxRows).map(agent => [agent.id ?? agent.name, this.#fillRow(agent)]));
-    for (const [id, row] of this.#rows) {
-      if (!rows.has(id)) row.remove();
-    }
-    this.#rows = rows;
-    arrange($("agents-rows"), rows.values());
+    showItems($("agents-rows"), found.slice(0, maxRows), agent => agent.id ?? agent.name,
+      agent => this.#createRow(agent), (row, agent) => this.#fillRow(row, agent));
   }
 
   /**
@@ -93,9 +87,11 @@ export class AgentsTable {
     return left > 0 ? `${span(left)} left` : "expired";
   }
 
-  /** @param {Agent} agent */
-  #fillRow(agent) {
-    const row = this.#rows.get(agent.id ?? agent.name) ?? this.#createRow(agent);
+  /**
+   * @param {HTMLElement} row
+   * @param {Agent} agent
+   */
+  #fillRow(row, agent) {
     const since = agent.since ?? agent.lastSeen;
     const age = since ? span(this.cluster.now - Date.parse(since)) : "";
     const [, state, , , certificate] = row.children;
@@ -111,7 +107,6 @@ export class AgentsTable {
     const isOverdue = Date.parse(agent.renewBy ?? agent.certificateExpires ?? "") <= this.cluster.now;
     setAttribute(state, "data-alarm", agent.state === "missing" ? "" : null);
     setAttribute(certificate, "data-alarm", isOverdue ? "" : null);
-    return row;
   }
 
   /**

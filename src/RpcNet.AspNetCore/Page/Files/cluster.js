@@ -3,6 +3,12 @@
 const kept = 5 * 60 * 1000;
 const hour = 60 * 60 * 1000;
 
+// A member reports the calls every second or two. In a large cluster, it takes 10 ms for each member (see ClusterObserver).
+const maxSilence = 5000;
+const silencePerMember = 10;
+
+const noTraffic = { total: null, members: {}, methods: {}, targets: {} };
+
 // The calls of the last five minutes, for charts.
 class Series {
   points = [];
@@ -32,15 +38,29 @@ export class Cluster {
   problem = null;
   summary = { text: "", problems: [], capacity: [], canary: [], warnings: {} };
   total = new Series();
-  traffic = { total: null, members: {}, methods: {}, targets: {} };
+  traffic = noTraffic;
   memberCalls = new Map();
   methodCalls = new Map();
   targetCalls = new Map();
+  /** Nobody remembers the events before this time. */
+  eventsSince = 0;
+  /** The time of the last message. */
+  updatedAt = 0;
   #ahead = 0;
 
   // The time at the member that answers. The browser's clock may differ.
-  get now() {
+  get clock() {
     return Date.now() + this.#ahead;
+  }
+
+  /** @returns {boolean} Whether the data is old. It doesn't matter which process or connection has stopped the messages. */
+  get isStale() {
+    return this.problem !== null || this.clock - this.updatedAt > maxSilence + silencePerMember * this.members.size;
+  }
+
+  /** @returns {number} The latest time that is known. It stops while the data is stale. */
+  get now() {
+    return this.isStale ? this.updatedAt : this.clock;
   }
 
   get isKnown() {
@@ -48,15 +68,20 @@ export class Cluster {
   }
 
   // Adds a message, and returns the new events.
-  apply(update) {
-    this.#ahead = update.time - Date.now();
+  apply(update, receivedAt) {
+    // A tab that joins the stream may get changes before its first complete message.
+    if (!this.isKnown && !update.isComplete && !update.problem) return [];
     this.problem = update.problem ?? null;
-    if (update.observer === undefined) return [];
+    if (!update.observer) return [];
 
+    this.#ahead = update.time + update.age - receivedAt;
+    this.updatedAt = update.time;
+    this.eventsSince = update.eventsSince;
     if (update.isComplete) {
       this.members.clear();
       this.agents.clear();
       this.events = [];
+      if (update.observer !== this.observer) this.traffic = noTraffic;
     }
     this.observer = update.observer;
     this.hasQuorum = update.hasQuorum;

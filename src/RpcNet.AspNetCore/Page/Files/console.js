@@ -1,7 +1,7 @@
 // Calls methods of a member, with a form made from what the member says about them.
 
 import { post } from "./actions.js";
-import { $, el } from "./dom.js";
+import { $, el, setText, showItems } from "./dom.js";
 import { byName, millis } from "./format.js";
 import { formatJson, splitObject } from "./json.js";
 
@@ -66,6 +66,11 @@ export class Console {
   #running = null;
   #isVisible = false;
   #agent = null;
+  #offered = [];
+  /** What the form was made from. */
+  #shape = "";
+  /** Whether the user has chosen the method or has typed arguments. */
+  #isEdited = false;
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -73,10 +78,11 @@ export class Console {
     this.#member.addEventListener("change", () => this.#describe());
     this.#method.addEventListener("change", () => this.#createForm());
     $("as-json").addEventListener("change", () => this.#createForm());
+    for (const part of [this.#method, $("call")]) part.addEventListener("input", () => this.#isEdited = true);
     $("stop").addEventListener("click", () => this.#running?.abort());
     $("call").addEventListener("submit", e => {
       e.preventDefault();
-      this.#call();
+      if (!this.#running) this.#call();
     });
     new IntersectionObserver(entries => {
       this.#isVisible = entries.at(-1).isIntersecting;
@@ -96,17 +102,19 @@ export class Console {
     this.#describe();
   }
 
-  // Offers the members that can answer.
+  // Offers the members that can answer. The chosen one stays even if it has gone, because only the user changes the target.
   show() {
     const members = [...this.cluster.members.values()].filter(m => m.state !== "failed" && m.address);
-    const key = members.map(m => `${m.id} ${m.name}`).concat(this.#agent?.id).join("\n");
+    const chosen = this.#offered.find(m => m.id === this.#member.value);
+    if (this.#agent) members.push(this.#agent);
+    if (chosen && !members.some(m => m.id === chosen.id)) members.push({ ...chosen, isGone: Boolean(chosen.address) });
+    const describe = m => m.isGone ? `${m.name} (${this.cluster.members.get(m.id)?.state ?? "gone"})` : m.name;
+    const key = members.map(m => `${m.id} ${describe(m)}`).join("\n");
     if (key === this.offered) return;
     this.offered = key;
-    const chosen = this.#member.value;
-    members.sort((a, b) => byName(a.name, b.name));
-    if (this.#agent) members.push(this.#agent);
-    this.#member.replaceChildren(...members.map(m => el("option", { value: m.id }, m.name)));
-    this.#member.value = members.some(m => m.id === chosen) ? chosen : (members.find(m => m.tags.role === "worker") ?? members[0])?.id;
+    this.#offered = members.sort((a, b) => byName(a.name, b.name));
+    showItems(this.#member, members, m => m.id, m => el("option", { value: m.id }), (option, m) => setText(option, describe(m)));
+    this.#member.value = (chosen ?? members.find(m => m.tags.role === "worker") ?? members[0])?.id;
     if (this.#isVisible) this.#describe();
   }
 
@@ -128,11 +136,13 @@ export class Console {
     const methods = description.methods.filter(m => !m.name.startsWith("rpcnet."));
     this.#described = { member, methods, examples, definitions: description.$defs ?? {} };
     const chosen = this.#method.value;
-    const services = Map.groupBy(methods, m => m.name.split("/")[0]);
+    const lacksChosen = this.#isEdited && chosen && !methods.some(m => m.name === chosen);
+    const offered = lacksChosen ? [...methods, { name: chosen, note: " (not served)" }] : methods;
+    const services = Map.groupBy(offered, m => m.name.split("/")[0]);
     this.#method.replaceChildren(...[...services].map(([service, its]) =>
-      el("optgroup", { label: printable(service) }, ...its.map(m => el("option", { value: m.name }, printable(m.name.split("/")[1]))))));
+      el("optgroup", { label: printable(service) }, ...its.map(m => el("option", { value: m.name }, printable(m.name.split("/")[1]), m.note ?? "")))));
     // Not one that changes something, if there is another.
-    this.#method.value = (methods.find(m => m.name === chosen) ?? methods.find(m => m.idempotent) ?? methods[0])?.name;
+    this.#method.value = (offered.find(m => m.name === chosen) ?? methods.find(m => m.idempotent) ?? methods[0])?.name;
     this.#createForm();
   }
 
@@ -143,6 +153,9 @@ export class Console {
     const { examples, definitions } = this.#described;
     const example = examples[method.name];
     const properties = method.request?.properties;
+    const shape = JSON.stringify([method.name, method.request, example, $("as-json").checked]);
+    if (shape === this.#shape) return;
+    this.#shape = shape;
     const fields = [];
     if (!method.request) {
       this.#read = () => ({});
@@ -173,12 +186,12 @@ export class Console {
   async #call() {
     const answer = $("answer");
     const call = { member: this.#member.value, method: this.#method.value, ...this.#read(), inputText: this.#readInput?.() };
-    this.#running?.abort();
     const running = this.#running = new AbortController();
     const summary = el("p", {}, "Calling …");
     const messages = el("pre");
     answer.replaceChildren(summary, messages);
     $("stop").hidden = false;
+    $("send").ariaDisabled = "true";
     try {
       const response = await post("calls", call, running.signal);
       if (!response.ok) throw new Error(await response.text());
@@ -186,7 +199,10 @@ export class Console {
     } catch (e) {
       summary.textContent = running.signal.aborted ? "Stopped." : e.message;
     }
-    if (this.#running === running) $("stop").hidden = true;
+    this.#running = null;
+    if (document.activeElement === $("stop")) $("send").focus();
+    $("stop").hidden = true;
+    $("send").ariaDisabled = null;
   }
 
   async #readLines(body, onLine) {

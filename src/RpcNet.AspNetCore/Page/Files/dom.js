@@ -43,14 +43,49 @@ export function setAttribute(node, name, value) {
   }
 }
 
-// Puts children into an order and moves as few as possible, so that focus and scrolling stay. Others end up behind them.
+/**
+ * Gives an element exactly these children. It moves few, and not one that is in use: a move drops the focus, a selection and a click.
+ * @param {Element} parent
+ * @param {Iterable<Element>} children
+ * @returns {void}
+ */
 export function arrange(parent, children) {
+  const wanted = new Set(children);
+  for (const child of [...parent.children]) if (!wanted.has(child)) child.remove();
+  const { anchorNode, focusNode } = getSelection();
+  const isInUse = child => child.matches(":focus-within, :active") || child.contains(anchorNode) || child.contains(focusNode);
   let at = parent.firstElementChild;
-  for (const child of children) {
-    if (child === at) at = at.nextElementSibling;
-    else if (at && child === at.nextElementSibling) at = child.nextElementSibling;
+  for (const child of wanted) {
+    const isAhead = at && child.parentNode === parent && at.compareDocumentPosition(child) & Node.DOCUMENT_POSITION_FOLLOWING;
+    const staysInPlace = child === at || (isAhead && (isInUse(child) || (child === at.nextElementSibling && !isInUse(at))));
+    if (staysInPlace) at = child.nextElementSibling;
     else parent.insertBefore(child, at);
   }
+}
+
+/** @type {WeakMap<Element, Map<string, HTMLElement>>} */
+const keyed = new WeakMap();
+
+/**
+ * Gives an element a child for each item. An item keeps its child as long as its key stays.
+ * @template T
+ * @param {Element} parent
+ * @param {T[]} items
+ * @param {(item: T) => string} getKey
+ * @param {(item: T) => HTMLElement} create
+ * @param {(child: HTMLElement, item: T) => void} [update] Writes what can change, to new children too.
+ * @returns {void}
+ */
+export function showItems(parent, items, getKey, create, update) {
+  const children = new Map();
+  for (const item of items) {
+    const key = getKey(item);
+    const child = keyed.get(parent)?.get(key) ?? create(item);
+    update?.(child, item);
+    children.set(key, child);
+  }
+  keyed.set(parent, children);
+  arrange(parent, children.values());
 }
 
 // An icon of the sprite in index.html.

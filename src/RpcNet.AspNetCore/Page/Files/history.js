@@ -5,8 +5,19 @@ const before = { joined: null, left: "alive", failed: "alive", suspected: "alive
 
 export const isDraining = tags => tags.draining !== undefined && tags.draining.toLowerCase() !== "false";
 
+/**
+ * @param {import("./cluster.js").Cluster} cluster
+ * @param {number} time
+ * @returns {boolean} Whether the events cover a time.
+ */
+export const isRemembered = (cluster, time) => time >= cluster.eventsSince && time <= cluster.now;
+
 // Returns the members by id, with what their events tell.
 export function membersAt(cluster, time) {
+  if (!isRemembered(cluster, time)) {
+    return new Map([...cluster.members.values()].map(({ id, name, tags }) => [id, { id, name, state: "unknown", tags }]));
+  }
+
   const histories = new Map([...cluster.members.keys()].map(id => [id, []]));
   for (const event of cluster.events) {
     if (event.member) {
@@ -48,17 +59,24 @@ function memberAt(id, current, events, time) {
 
 function stateAt(current, past, future, time) {
   const last = past.findLast(e => e.kind in after);
+  const next = future.find(e => e.kind in before);
+  const isRunning = current && current.state !== "failed" && current.state !== "suspect";
+  if (last && !next && isRunning && after[last.kind] !== "alive") {
+    // No event tells when the member came back. The start of its process does, if it has restarted.
+    if (current.since <= last.time) return { state: "unknown" };
+    if (current.since <= time) return { state: "alive", since: current.since };
+  }
+
   if (last) {
     // Who evicts a failed member makes all others forget it.
     const isForgotten = last.kind === "failed" && past.some(e => e.kind === "action" && e.time >= last.time);
     return { state: isForgotten ? null : after[last.kind], since: last.time };
   }
 
-  const next = future.find(e => e.kind in before);
   if (next) return { state: before[next.kind] };
   if (!current) return { state: null };
-  if (current.since <= time) return { state: current.state === "failed" || current.state === "suspect" ? current.state : "alive", since: current.since };
-  return { state: current.state === "failed" ? "alive" : null };
+  if (current.since <= time) return { state: isRunning ? "alive" : current.state, since: current.since };
+  return { state: isRunning ? null : "unknown" };
 }
 
 // Each member decides for itself whom it sends no calls.

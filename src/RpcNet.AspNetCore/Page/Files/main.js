@@ -4,9 +4,9 @@ import { Actions } from "./actions.js";
 import { AgentsTable } from "./agents.js";
 import { Cluster } from "./cluster.js";
 import { Console } from "./console.js";
-import { $, el, setText, wrappable } from "./dom.js";
-import { span } from "./format.js";
-import { membersAt } from "./history.js";
+import { $, el, setText, showItems, wrappable } from "./dom.js";
+import { clock, count, span } from "./format.js";
+import { isRemembered, membersAt } from "./history.js";
 import { MembersTable } from "./members.js";
 import { Timeline } from "./timeline.js";
 import { TrafficView } from "./traffic.js";
@@ -19,7 +19,6 @@ const timeline = new Timeline(cluster, () => showSoon());
 const calls = new Console(cluster);
 const agents = new AgentsTable(cluster, name => calls.chooseAgent(name), name => actions.ask("forget", { id: name, name }));
 let frame = 0;
-let isConnected = false;
 
 function showSoon() {
   frame ||= requestAnimationFrame(() => {
@@ -33,18 +32,33 @@ function show() {
   if (!cluster.isKnown) return;
   timeline.show();
   const at = timeline.moment;
-  table.show(at === null ? cluster.members : membersAt(cluster, at), at ?? cluster.now, at !== null);
+  const members = at === null ? cluster.members : membersAt(cluster, at);
+  table.show(members, at ?? cluster.now, at !== null);
   agents.show(at !== null);
   traffic.show();
   calls.show();
   showSummary();
+  setText($("then"), at === null ? "" : describePast([...members.values()], at));
   showNotices();
 }
 
 function showProblem() {
-  const text = cluster.problem ?? (isConnected ? null : cluster.isKnown ? "The connection to the server is lost. Trying again …" : null);
-  setText($("problem"), text ?? "");
-  $("problem").hidden = text === null;
+  const isStale = cluster.isKnown && cluster.isStale;
+  const reason = cluster.problem ?? "The cluster or the dashboard's server doesn't answer.";
+  document.body.classList.toggle("stale", isStale);
+  setText($("problem"), isStale ? `No news since ${clock(cluster.updatedAt)}, so this page is out of date. ${reason}` : reason);
+  $("problem").hidden = !isStale && cluster.problem === null;
+}
+
+/**
+ * @param {{ state: string }[]} members
+ * @param {number} time
+ * @returns {string}
+ */
+function describePast(members, time) {
+  if (!isRemembered(cluster, time)) return `The cluster's state at ${clock(time)} is unknown.`;
+  const states = [...Map.groupBy(members.filter(m => m.state !== "alive"), m => m.state)].map(([state, its]) => `${its.length} ${state}`);
+  return `At ${clock(time)}: ${[count(members.length, "member"), ...states].join(", ")}.`;
 }
 
 function showSummary() {
@@ -59,7 +73,7 @@ function showSummary() {
   setText($("summary"), `${summary.text}.`);
   setText($("roles"), summary.roles ? `${summary.roles}.` : "");
   setText($("singletons"), summary.singletons ? `${summary.singletons}.` : "");
-  const alarm = summary.problems.length > 0 ? "(needs action) " : failed ? `(${failed} failed) ` : "";
+  const alarm = cluster.isStale ? "(out of date) " : summary.problems.length > 0 ? "(needs action) " : failed ? `(${failed} failed) ` : "";
   document.title = `${alarm}${name}${summary.environment ? `, ${summary.environment}` : ""}`;
 }
 
@@ -69,11 +83,7 @@ function showSummary() {
  * @param {string[]} texts
  */
 function fillList(list, texts) {
-  while (list.childElementCount > texts.length) list.lastElementChild.remove();
-  while (list.childElementCount < texts.length) list.append(el("li"));
-  texts.forEach((text, i) => {
-    if (list.children[i].textContent !== text) list.children[i].replaceChildren(...wrappable(text));
-  });
+  showItems(list, texts, text => text, text => el("li", {}, ...wrappable(text)));
 }
 
 // Says in words who gets no calls, and why.
@@ -83,27 +93,30 @@ function showNotices() {
   fillList($("notices"), notices);
 }
 
-const stream = new EventSource("stream");
-stream.onopen = () => {
-  isConnected = true;
-  showSoon();
-};
-stream.onerror = () => {
-  isConnected = false;
-  showSoon();
+// The page's Content-Security-Policy accepts a script's address only from a policy.
+const script = window.trustedTypes?.createPolicy("stream", { createScriptURL: () => "stream.js" }).createScriptURL("") ?? "stream.js";
+const stream = window.SharedWorker ? new SharedWorker(script).port : new Worker(script);
+stream.onmessage = ({ data: { json, receivedAt, isRefused } }) => {
+  if (json) {
+    const news = cluster.apply(JSON.parse(json), receivedAt).filter(e => ["failed", "partition", "agentmissing"].includes(e.kind));
+    if (news.length > 0) $("announcement").textContent = news.map(e => e.text).join(". ");
+  } else {
+    cluster.problem = "The connection to the server is lost. Trying again …";
+  }
   // The browser gives up when the server refuses: the user may have been signed out.
-  if (stream.readyState === EventSource.CLOSED) setTimeout(() => location.reload(), 5000);
-};
-stream.onmessage = message => {
-  const news = cluster.apply(JSON.parse(message.data)).filter(e => ["failed", "partition", "agentmissing"].includes(e.kind));
-  if (news.length > 0) $("announcement").textContent = news.map(e => e.text).join(". ");
+  if (isRefused) setTimeout(() => location.reload(), 5000);
   showSoon();
 };
 
 setInterval(() => {
-  if (!cluster.isKnown || document.hidden) return;
-  if (timeline.moment === null) table.tick(cluster.now);
-  agents.show(timeline.moment !== null);
-  timeline.show();
-  showNotices();
+  if (!cluster.isKnown) return;
+  // A hidden tab gets no frames, but its title shows.
+  if (document.hidden) showSummary();
+  else if (cluster.isStale) showSoon();
+  else {
+    if (timeline.moment === null) table.tick(cluster.now);
+    agents.show(timeline.moment !== null);
+    timeline.show();
+    showNotices();
+  }
 }, 1000);

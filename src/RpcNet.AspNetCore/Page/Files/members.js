@@ -1,10 +1,10 @@
 // The table of members: one row each, patched where something has changed.
 
 import { Sparkline } from "./charts.js";
-import { $, arrange, el, icon, setAttribute, setText } from "./dom.js";
+import { $, arrange, el, icon, setAttribute, setText, showItems } from "./dom.js";
 import { byName, count, millis, rate, span } from "./format.js";
 
-const ranks = { failed: 0, suspect: 1, unhealthy: 2, ejected: 2, draining: 3, starting: 3, alive: 4 };
+const ranks = { failed: 0, suspect: 1, unhealthy: 2, ejected: 2, draining: 3, starting: 3, alive: 4, unknown: 4 };
 
 // What needs attention comes first, unless the user sorts by something else.
 const columns = [
@@ -30,7 +30,7 @@ const titles = { evict: "Forget", resume: "Resume", drain: "Drain" };
 class Row {
   cells = Object.fromEntries(columns.map(c => [c.key, el("td", { class: c.key, role: "cell" })]));
   isVisible = true;
-  #name = el("button", { type: "button", class: "open", "aria-expanded": "false", tabindex: "-1" });
+  #name = el("button", { type: "button", class: "open", "data-repeats": true, "aria-expanded": "false", tabindex: "-1" });
   #role = el("span", { class: "role" });
   #icon;
   #state = el("span");
@@ -85,21 +85,22 @@ class Row {
         this.#icon = drawn;
       }
       setText(this.#state, member.state);
-      setText(this.cells.load, member.state === "failed" ? "" : `${member.inFlight ?? ""}`);
+      setText(this.cells.load, member.state === "failed" || member.problem ? "" : `${member.inFlight ?? ""}`);
       setText(this.cells.phi, member.phi === undefined ? "" : member.phi.toFixed(1));
       setText(this.cells.version, member.version ?? "");
       setText(this.#act, titles[this.mainAction]);
       setAttribute(this.#act, "aria-label", `${titles[this.mainAction]} ${member.name}`);
-      if (this.#details) this.#fillDetails();
     }
     this.tick();
     const isServing = !this.table.isPast && member.state !== "failed";
-    setText(this.#calls, isServing ? rate(calls?.rate ?? 0) : "");
+    const isMeasured = isServing && !member.problem && this.table.cluster.traffic.total;
+    setText(this.#calls, isMeasured ? rate(calls?.rate ?? 0) : "");
     setText(this.cells.errors, isServing && calls?.errors > 0 ? rate(calls.errors) : "");
     setAttribute(this.cells.errors, "title", calls?.failures ?? null);
     setAttribute(this.cells.errors, "data-alarm", calls?.alarms > 0 ? "" : null);
     setText(this.cells.p50, millis(calls?.p50));
     setText(this.cells.p99, millis(calls?.p99));
+    if (this.#details) this.#fillDetails();
     if (this.isVisible) this.#drawChart();
   }
 
@@ -112,7 +113,9 @@ class Row {
     const isOpen = this.#details === undefined;
     this.#name.setAttribute("aria-expanded", isOpen);
     if (isOpen) {
-      this.#details = el("td", { class: "details", role: "cell" });
+      const evict = el("button", { type: "button", class: "evict" });
+      evict.addEventListener("click", () => this.table.actions.ask("evict", this.member));
+      this.#details = el("td", { class: "details", role: "cell" }, el("dl"), evict);
       this.element.append(this.#details);
       this.#fillDetails();
     } else {
@@ -133,14 +136,19 @@ class Row {
       ["Zone", m.tags.zone],
       ["Tags", Object.entries(m.tags).filter(([key]) => key !== "label" && key !== "zone").map(([key, value]) => `${key}=${value}`).sort().join("  ")],
       ["Started", !this.table.isPast && m.version && m.state !== "failed" && m.state !== "suspect" && new Date(m.since).toLocaleString("en-GB")],
-      ["Round trip", millis(m.roundTrip)],
+      ["Version", m.version],
       ["RpcNet", m.rpcNetVersion],
+      ["Round trip", millis(m.roundTrip)],
+      // A narrow table lacks these columns.
+      ["Errors/s", this.cells.errors.textContent],
+      ["p50", this.cells.p50.textContent],
+      ["p99", this.cells.p99.textContent],
       ["Ejected", m.ejected],
       ["Unknown", m.problem],
     ].filter(([, value]) => value);
-    const evict = el("button", { type: "button" }, m.state === "failed" ? "Forget …" : "Evict …");
-    evict.addEventListener("click", () => this.table.actions.ask("evict", this.member));
-    this.#details.replaceChildren(el("dl", {}, ...facts.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value)))), this.table.isPast ? "" : evict);
+    const [list, evict] = this.#details.children;
+    showItems(list, facts, ([name]) => name, ([name]) => el("div", {}, el("dt", {}, name), el("dd")), (fact, [, value]) => setText(fact.lastChild, value));
+    setText(evict, m.state === "failed" ? "Forget …" : "Evict …");
   }
 }
 
@@ -184,7 +192,6 @@ export class MembersTable {
     }
     for (const [id, row] of this.#rows) {
       if (!members.has(id)) {
-        row.element.remove();
         this.#rows.delete(id);
         isNew = true;
       }
@@ -213,7 +220,7 @@ export class MembersTable {
 
   #createHeader(column) {
     if (!column.title) return el("th", { class: column.key, role: "columnheader", "aria-label": "Action" });
-    const button = el("button", { type: "button", title: column.hint }, column.title);
+    const button = el("button", { type: "button", title: column.hint, "data-repeats": true }, column.title);
     column.header = el("th", { class: column.key, scope: "col", role: "columnheader" }, button);
     button.addEventListener("click", () => {
       this.#sort = { column, descending: this.#sort.column === column && !this.#sort.descending };
@@ -241,12 +248,7 @@ export class MembersTable {
     $("zones").parentElement.hidden = !hasZones;
     const groups = Map.groupBy(rows, row => byZone ? zoneOf(row.member) : "");
     const names = [...groups.keys()].sort((a, b) => (a === "") - (b === "") || byName(a, b));
-    for (const [name, group] of this.#groups) {
-      if (!groups.has(name)) {
-        group.body.remove();
-        this.#groups.delete(name);
-      }
-    }
+    for (const name of this.#groups.keys()) if (!groups.has(name)) this.#groups.delete(name);
     for (const name of names) this.#fillGroup(name, groups.get(name), byZone);
     arrange(this.#table, [this.#table.tHead, ...names.map(name => this.#groups.get(name).body)]);
     this.#shown = names.flatMap(name => groups.get(name));
@@ -267,9 +269,7 @@ export class MembersTable {
     setText(group.title, name || "no zone");
     const failed = rows.filter(r => r.member.state === "failed").length;
     setText(group.note, `${count(rows.length, "member")}${failed ? `, ${failed} failed` : ""}`);
-    const elements = [group.header, ...rows.map(r => r.element)];
-    arrange(group.body, elements);
-    while (group.body.childElementCount > elements.length) group.body.lastElementChild.remove();
+    arrange(group.body, [group.header, ...rows.map(r => r.element)]);
   }
 
   // The table is one stop of the Tab key. Arrows move within it, and Tab goes on to the row's action.

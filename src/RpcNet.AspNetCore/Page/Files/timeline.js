@@ -1,6 +1,6 @@
 // The last hour: a slider over the events, and the events as a list.
 
-import { $, el, setText, svg, wrappable } from "./dom.js";
+import { $, el, setText, showItems, svg, wrappable } from "./dom.js";
 import { clock, span } from "./format.js";
 
 const minute = 60 * 1000;
@@ -64,14 +64,14 @@ export class Timeline {
   }
 
   show() {
-    const { events, now } = this.cluster;
+    const { events, clock: now, isStale, updatedAt } = this.cluster;
     const at = this.#moment;
-    if (at !== null && at < now - hour) this.#moment = null;
     const oldest = Math.min(events[0]?.time ?? now, ...[...this.cluster.members.values()].map(m => m.since));
     this.#setWindow(windows.find(w => oldest > now - w.length) ?? windows.at(-1));
     this.#shownAt = now;
     this.#slider.value = at === null ? 0 : Math.round((at - now) / 1000);
-    const text = at === null ? "Now" : `${clock(at)}, ${span(now - at)} ago`;
+    const shown = at ?? (isStale ? updatedAt : null);
+    const text = shown === null ? "Now" : `${clock(shown)}, ${span(now - shown)} ago`;
     setText($("when"), text);
     this.#slider.setAttribute("aria-valuetext", text);
     $("live").hidden = at === null;
@@ -80,13 +80,13 @@ export class Timeline {
     document.body.classList.toggle("past", at !== null);
 
     const alarms = findAlarms(this.cluster);
-    if (alarms.size !== this.#alarms.size) this.#drawn = {};
+    if (alarms.size !== this.#alarms.size) this.#drawn.events = null;
     this.#alarms = alarms;
 
     const slot = Math.floor(now / (this.#window / slots));
     if (this.#drawn.events !== events || this.#drawn.slot !== slot || this.#drawn.length !== events.length) this.#drawMarks(events, now);
     if (this.#drawn.events !== events) this.#drawList(events);
-    if (this.#drawn.events !== events || this.#drawn.moment !== at) this.#markLater(at);
+    if (this.#drawn.events !== events || this.#drawn.moment !== at) this.#markLater(at, this.#drawn.moment !== at);
     this.#drawn = { events, slot, length: events.length, moment: at };
   }
 
@@ -100,7 +100,7 @@ export class Timeline {
 
   #step(direction) {
     const times = this.cluster.events.map(e => e.time);
-    const at = this.#moment ?? this.cluster.now;
+    const at = this.#moment ?? this.cluster.clock;
     const next = direction < 0 ? times.findLast(t => t < at) : times.find(t => t > at);
     this.#go(next ?? null);
   }
@@ -127,16 +127,17 @@ export class Timeline {
 
   #drawList(events) {
     const shown = events.slice(-listed).reverse();
-    this.#list.replaceChildren(...shown.map(e => el("li", { class: this.#alarms.has(e) ? "alarm" : null },
-      el("button", { type: "button", "data-time": e.time, title: "Show the cluster as it was then" }, clock(e.time)), el("span", {}, ...wrappable(` ${e.text}`)))));
-    if (shown.length === 0) this.#list.append(el("li", { class: "none" }, "Nothing has happened in the last hour."));
+    const create = e => el("li", {},
+      el("button", { type: "button", "data-time": e.time, title: "Show the cluster as it was then" }, clock(e.time)), el("span", {}, ...wrappable(` ${e.text}`)));
+    showItems(this.#list, shown, e => `${e.time} ${e.text}`, create, (item, e) => item.classList.toggle("alarm", this.#alarms.has(e)));
+    $("no-events").hidden = shown.length > 0;
   }
 
-  // Dims what hadn't happened yet, and scrolls to what had.
-  #markLater(at) {
+  // Dims what hadn't happened yet, and scrolls to what had if the user has moved.
+  #markLater(at, hasMoved) {
     const items = [...this.#list.children];
     for (const item of items) item.classList.toggle("later", at !== null && Number(item.firstElementChild?.dataset.time) > at);
     const last = items.find(i => !i.classList.contains("later"));
-    if (last) this.#list.scrollTop = at === null ? 0 : last.offsetTop - this.#list.offsetTop - this.#list.clientHeight / 3;
+    if (last && hasMoved) this.#list.scrollTop = at === null ? 0 : last.offsetTop - this.#list.offsetTop - this.#list.clientHeight / 3;
   }
 }
