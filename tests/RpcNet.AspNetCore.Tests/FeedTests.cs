@@ -73,6 +73,16 @@ public sealed class FeedTests : IAsyncLifetime
     }
 
     [Fact(Timeout = 60_000)]
+    public async Task Watch_ThatNeverWorked_IsExplainedToALaterBrowser()
+    {
+        await using var first = await News.OpenAsync(_host.Client);
+        _admin.Fail();
+        await first.NextAsync();
+        await using var later = await News.OpenAsync(_host.Client);
+        Assert.Equal("This member has stopped to observe the cluster.", (await later.NextAsync()).GetProperty("problem").GetString());
+    }
+
+    [Fact(Timeout = 60_000)]
     public async Task Observer_ThatChanges_BeginsWithEverything()
     {
         await using var news = await News.OpenAsync(_host.Client);

@@ -67,6 +67,7 @@ public sealed class PageInputTests(Browser browser) : IAsyncLifetime
         await page.GetByLabel("Drain b").ClickAsync();
         await page.Locator("#confirm [value=yes]").DblClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Undo" }).DblClickAsync();
+        await Expect(page.GetByLabel("Drain b", new() { Exact = true })).ToBeFocusedAsync();
 
         // A fast call ends between the two clicks.
         await page.Locator("#method").SelectOptionAsync("shop.v1.Orders/Place");
@@ -153,6 +154,10 @@ public sealed class PageInputTests(Browser browser) : IAsyncLifetime
 
         // The tabs that came later didn't restart the watch.
         Assert.Equal(1, _admin.Started);
+
+        await Task.WhenAll(pages.Skip(2).Select(static page => page.CloseAsync()));
+        await pages[1].GotoAsync($"{Address}icon.svg");
+        await Eventually.True(() => _admin.Watches == 0, "nobody watches");
     }
 
     private static MemberChannel ConnectToItself(IServiceProvider services)

@@ -46,8 +46,10 @@ public sealed class PageTimeTests(Browser browser)
         await Expect(events.Filter(new() { HasText = " joined at " })).ToHaveCountAsync(3);
 
         await events.Filter(new() { HasText = "worker-b joined" }).First.GetByRole(AriaRole.Button).ClickAsync();
-        await Expect(page.Locator("#then")).ToContainTextAsync(": 3 members.");
-        await Expect(page.Locator("tr[data-state=alive]")).ToHaveCountAsync(3);
+        await Expect(page.Locator("#then")).ToContainTextAsync(": 3 members");
+
+        // A member can join before it's ready.
+        await Expect(page.Locator("tr[data-state=alive], tr[data-member=worker-b][data-state=starting]")).ToHaveCountAsync(3);
 
         await events.Filter(new() { HasText = "worker-b failed" }).GetByRole(AriaRole.Button).ClickAsync();
         await Expect(tab.Row("worker-b")).ToHaveAttributeAsync("data-state", "failed");

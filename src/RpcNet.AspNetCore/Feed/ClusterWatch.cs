@@ -176,18 +176,18 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         Time = update.Time.ToUnixTimeMilliseconds(),
         Age = (long)_time.GetElapsedTime(_appliedAt).TotalMilliseconds,
-        EventsSince = FindEventsSince(update).ToUnixTimeMilliseconds(),
+        EventsSince = FindEventsSince(update),
         Observer = update.Observer,
         HasQuorum = update.HasQuorum,
         Traffic = update.Traffic is null ? null : new PageTraffic(update.Traffic),
         Summary = new PageSummary(_view),
     };
 
-    private DateTimeOffset FindEventsSince(ClusterUpdate update)
+    private long FindEventsSince(ClusterUpdate update)
     {
         var since = update.EventsSince ?? (_view.Members.GetValueOrDefault(update.Observer)?.Since + MeetingTime);
-        var oldestKept = update.Time - EventsKept;
-        return since > oldestKept ? since.Value : oldestKept;
+        var oldestKept = update.Time.ToUnixTimeMilliseconds() - (long)EventsKept.TotalMilliseconds;
+        return Math.Max(since?.ToUnixTimeMilliseconds() ?? 0, oldestKept);
     }
 
     private static string Serialize(PageUpdate update) => JsonSerializer.Serialize(update, PageJson.Default.PageUpdate);

@@ -25,11 +25,14 @@ export async function post(path, body, signal) {
   return await fetch(path, { method: "POST", headers: { "Content-Type": "application/json", "X-RpcNet-Dashboard": "1" }, body: JSON.stringify(body), signal });
 }
 
-// A double click or a held Enter key counts once, whatever is under the pointer or has the focus by then.
-for (const type of ["click", "keydown"]) {
+// A double click on a button counts once, whatever is under the pointer by then. So does a held Enter key.
+const onceOnly = "button:not([data-repeats])";
+let beganOnButton = false;
+for (const type of ["mousedown", "click", "keydown"]) {
   document.addEventListener(type, e => {
-    const isRepeated = e.detail > 1 || (e.repeat && e.key === "Enter");
-    if (isRepeated && e.target.closest(type === "click" ? "button:not([data-repeats])" : "button:not([data-repeats]), input")) {
+    if (e.detail === 1) beganOnButton = e.target.closest(onceOnly) !== null;
+    const isHeld = e.repeat && e.key === "Enter" && e.target.matches(`${onceOnly}, input`);
+    if (isHeld || (e.detail > 1 && beganOnButton)) {
       e.preventDefault();
       e.stopPropagation();
     }

@@ -23,6 +23,7 @@ const order = ["missing", "absent", "connected", "stopped"];
 
 export class AgentsTable {
   #search = /** @type {HTMLInputElement} */ ($("agents-search"));
+  #body = /** @type {HTMLElement} */ ($("agents-rows"));
 
   /**
    * @param {import("./cluster.js").Cluster} cluster
@@ -49,7 +50,7 @@ export class AgentsTable {
     const total = `${found.length < agents.length ? `${found.length} of ` : ""}${count(agents.length, "agent")}`;
     setText($("agents-count"), found.length > maxRows ? `${total}. These are the first ${maxRows}.` : total);
 
-    showItems($("agents-rows"), found.slice(0, maxRows), agent => agent.id ?? agent.name,
+    showItems(this.#body, found.slice(0, maxRows), agent => agent.id ?? agent.name,
       agent => this.#createRow(agent), (row, agent) => this.#fillRow(row, agent));
   }
 

@@ -3,7 +3,10 @@
 const after = { joined: "alive", left: null, failed: "failed", suspected: "suspect", recovered: "alive" };
 const before = { joined: null, left: "alive", failed: "alive", suspected: "alive", recovered: "suspect" };
 
-export const isDraining = tags => tags.draining !== undefined && tags.draining.toLowerCase() !== "false";
+/** @type {(value: string | undefined) => boolean} */
+const isSet = value => value !== undefined && value.toLowerCase() !== "false";
+
+export const isDraining = tags => isSet(tags.draining);
 
 /**
  * @param {import("./cluster.js").Cluster} cluster
@@ -53,6 +56,7 @@ function memberAt(id, current, events, time) {
       state = "unhealthy";
       stateSince = undefined;
     }
+    if (state === "alive" && isSet(tags.starting)) state = "starting";
   }
   return { id, name: tags.label ?? current?.name ?? id, state, stateSince, tags, isDraining: isDraining(tags), address: current?.address, ejected: ejections[0]?.text };
 }

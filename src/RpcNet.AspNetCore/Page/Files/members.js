@@ -139,10 +139,8 @@ class Row {
       ["Version", m.version],
       ["RpcNet", m.rpcNetVersion],
       ["Round trip", millis(m.roundTrip)],
-      // A narrow table lacks these columns.
-      ["Errors/s", this.cells.errors.textContent],
-      ["p50", this.cells.p50.textContent],
-      ["p99", this.cells.p99.textContent],
+      // A narrow table lacks these columns. They stay without calls, so that the rows below don't move.
+      ...["errors", "p50", "p99"].map(key => [columns.find(c => c.key === key).title, !this.table.isPast && (this.cells[key].textContent || "–")]),
       ["Ejected", m.ejected],
       ["Unknown", m.problem],
     ].filter(([, value]) => value);
