@@ -115,16 +115,16 @@ internal sealed class ClusterClient : IAsyncDisposable
             var hasWarned = false;
             while (await FallsSilentAsync(next, cancellationToken).ConfigureAwait(false))
             {
+                if (!hasWarned)
+                {
+                    hasWarned = true;
+                    await WarnAsync($"{Address} is silent. Waiting for it or for another member").ConfigureAwait(false);
+                }
+
+                // Silence never ends the command: the member may be at a breakpoint, or this machine's network may be away.
                 if (await TryMoveAsync("it's silent", next, cancellationToken).ConfigureAwait(false))
                 {
                     return false;
-                }
-
-                // The member may be at a breakpoint, or this machine's network may be away.
-                if (!hasWarned && !next.IsCompleted)
-                {
-                    hasWarned = true;
-                    await WarnAsync($"{Address} is silent, and no other member answers. Waiting").ConfigureAwait(false);
                 }
             }
 
