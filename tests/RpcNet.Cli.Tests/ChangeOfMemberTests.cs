@@ -106,5 +106,7 @@ public sealed class ChangeOfMemberTests
         public ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken) => default;
 
         public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) => default;
+
+        public ValueTask<ActionResult> CancelAsync(CancelRequest request, CancellationToken cancellationToken) => default;
     }
 }

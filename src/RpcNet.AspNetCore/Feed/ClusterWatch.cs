@@ -102,7 +102,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         try
         {
-            var request = new WatchRequest { Follow = true, Events = true, Traffic = true, Agents = true };
+            var request = new WatchRequest { Follow = true, Events = true, Traffic = true, Agents = true, Calls = PageCallLists.MaxCalls };
             await foreach (var update in _admin.WatchAsync(request, _stop.Token).ConfigureAwait(false))
             {
                 Apply(update);

@@ -25,6 +25,8 @@ internal sealed class PageSummary(ClusterView view)
 
     public string? Unmeasured => _summary.Unmeasured;
 
+    public string? Unlisted => _summary.Unlisted;
+
     /// <summary>What to tell a user before a member is drained or evicted, by its id.</summary>
     public Dictionary<string, string> Warnings => _summary.Roles.Where(static r => r.FindLast() is not null)
         .ToDictionary(static r => r.FindLast()!.Id, static r => r.WarnOfLoss(r.FindLast()!), StringComparer.Ordinal);

@@ -15,6 +15,8 @@ internal sealed class PageTraffic(Traffic traffic)
     /// <summary>The calls that members made, by target.</summary>
     public Dictionary<string, PageCalls> Targets => Group(traffic.Callers, static m => m.Target ?? "");
 
+    public PageCallLists? Calls => traffic.Calls is { } calls ? new(calls) : null;
+
     private static Dictionary<string, PageCalls> Group(List<MethodTraffic> rows, Func<MethodTraffic, string> key) =>
         rows.GroupBy(key, StringComparer.Ordinal).ToDictionary(static g => g.Key, static g => new PageCalls(g), StringComparer.Ordinal);
 }

@@ -11,6 +11,11 @@ const questions = {
   }),
   resume: m => ({ title: `Resume ${m.name}?`, text: "It gets calls again.", button: "Resume" }),
   forget: m => ({ title: `Forget ${m.name}?`, text: "The agent leaves the list. It can still connect again.", button: "Forget" }),
+  cancel: m => ({
+    title: `Cancel ${m.call.method} at ${m.name}?`,
+    text: "Its handler is told to stop, and its caller gets an error. What the call has done so far stays done.",
+    button: "End the call",
+  }),
   evict: m => m.state === "failed"
     ? { title: `Forget ${m.name}?`, text: "All members forget it. If it's still running, it can join again.", button: "Forget" }
     : {
@@ -63,7 +68,7 @@ export class Actions {
     $("confirm-title").textContent = question.title;
     $("confirm-text").textContent = question.text;
     const button = this.#dialog.querySelector("[value=yes]");
-    const warning = action !== "resume" && Object.hasOwn(this.cluster.summary.warnings, member.id) ? this.cluster.summary.warnings[member.id] : null;
+    const warning = ["drain", "evict"].includes(action) && Object.hasOwn(this.cluster.summary.warnings, member.id) ? this.cluster.summary.warnings[member.id] : null;
     $("confirm-warning").textContent = warning ? `${warning}.` : "";
     $("confirm-warning").hidden = !warning;
     button.textContent = warning ? `${question.button} anyway` : question.button;
@@ -79,7 +84,7 @@ export class Actions {
     let isDone = false;
     this.#say("Waiting for the answer …", null);
     try {
-      const response = await post("actions", { action, member: member.id });
+      const response = await post("actions", { action, member: member.id, call: member.call?.id });
       isDone = response.ok;
       text = response.headers.get("Content-Type")?.startsWith("application/json") ? (await response.json()).text : await response.text();
     } catch {

@@ -13,7 +13,10 @@ export function span(ms) {
   return `${Math.floor(seconds / 86400)} days`;
 }
 
-export const rate = value => value === 0 || value >= 10 ? Math.round(value).toLocaleString("en-US") : value.toFixed(1);
+export function rate(value) {
+  if (value === 0 || value >= 10) return Math.round(value).toLocaleString("en-US");
+  return value >= 0.1 ? value.toFixed(1) : value >= 0.01 ? value.toFixed(2) : Math.max(value, 0.001).toFixed(3);
+}
 
 export function millis(value) {
   if (value === undefined || value === null) return "";

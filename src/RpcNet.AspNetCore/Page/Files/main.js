@@ -2,6 +2,7 @@
 
 import { Actions } from "./actions.js";
 import { AgentsTable } from "./agents.js";
+import { CallLists } from "./calls.js";
 import { Cluster } from "./cluster.js";
 import { Console } from "./console.js";
 import { $, el, setText, showItems, wrappable } from "./dom.js";
@@ -18,6 +19,7 @@ const traffic = new TrafficView(cluster);
 const timeline = new Timeline(cluster, () => showSoon());
 const calls = new Console(cluster);
 const agents = new AgentsTable(cluster, name => calls.chooseAgent(name), name => actions.ask("forget", { id: name, name }));
+const lists = new CallLists(cluster, (call, name) => actions.ask("cancel", { id: call.member, name, call }));
 let frame = 0;
 
 function showSoon() {
@@ -36,6 +38,7 @@ function show() {
   table.show(members, at ?? cluster.now, at !== null);
   agents.show(at !== null);
   traffic.show();
+  lists.show();
   calls.show();
   showSummary();
   setText($("then"), at === null ? "" : describePast([...members.values()], at));
