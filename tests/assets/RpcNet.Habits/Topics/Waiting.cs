@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RpcNet.Server;
 
 namespace RpcNet.Habits.Topics;
 
@@ -36,7 +37,7 @@ internal static class Waiting
         var now = 0;
         var running = new ConcurrentQueue<Gate>();
         var seed = await stage.StartWorkerAsync(Register);
-        await stage.StartWorkerAsync(Register, seed);
+        ServerHost[] workers = [seed, await stage.StartWorkerAsync(Register, seed)];
         var host = await stage.StartAsync(services =>
         {
             RpcNetStage.Join(services, seed);
@@ -48,7 +49,10 @@ internal static class Waiting
             // The clock moves only while no call can get a slot, so no signature expires on its way.
             var busySlots = running.Count;
             await Task.Delay(LongJob);
-            if (busySlots == Math.Min(2, unfinished))
+
+            // On a busy machine, these jobs last only a few round trips, so a worker takes the next one ahead of its slot.
+            var callsAtWorkers = workers.Sum(w => w.Host.Services.GetRequiredService<RpcServer>().CallsInFlight);
+            if (busySlots == Math.Min(2, unfinished) && callsAtWorkers == busySlots)
             {
                 now += 40;
                 var ending = running.ToList();
