@@ -35,6 +35,7 @@ public sealed class PageCallTests(Browser browser)
 
         await Expect(page.Locator("#running-calls li")).ToHaveTextAsync($"14 minshop.v1.Orders/Export at b<b>alice</b>{Trace}Cancel");
         await Expect(page.Locator("#failed-calls li")).ToContainTextAsync("14 min agoshop.v1.Orders/Export at b: Internal after 2.0 s");
+        await Expect(page.Locator("#oldest")).ToHaveTextAsync("Oldest call: shop.v1.Orders/Export at b, for 14 min.");
         await Expect(page.Locator("#unlisted")).ToContainTextAsync("The calls of a are missing");
         await Expect(tab.Row("b").Locator(".rate")).ToHaveTextAsync("0.02");
         Assert.Equal(390, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));

@@ -19,6 +19,8 @@ internal sealed class PageSummary(ClusterView view)
 
     public IEnumerable<CanarySide> Canary => _summary.Canary;
 
+    public string? Oldest => _summary.Oldest;
+
     public string? Roles => _summary.RoleCounts;
 
     public string? Singletons => _summary.Holders;

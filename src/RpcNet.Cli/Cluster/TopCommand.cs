@@ -8,9 +8,6 @@ namespace RpcNet.Cli.Cluster;
 
 internal static class TopCommand
 {
-    /// <summary>A younger call may be gone before anybody can look at it.</summary>
-    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5);
-
     public static Command Create()
     {
         var options = new ClusterOptions();
@@ -60,7 +57,7 @@ internal static class TopCommand
                 .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, "
                     + $"since {Words.Clock(down.Since)} ({Words.For(now - down.Since)})"),
             $"{summary.Calls}. {summary.Members}",
-            DescribeOldest(view, traffic),
+            summary.Oldest is { } oldest ? $"{oldest}. See 'rpcnet calls'" : null,
             summary.RoleCounts,
             summary.Holders,
             .. summary.Unmeasured?.Split(". ") ?? [],
@@ -72,10 +69,6 @@ internal static class TopCommand
         ];
         return lines.OfType<string>();
     }
-
-    private static string? DescribeOldest(ClusterView view, Traffic traffic) => traffic.Calls?.Running is [var call, ..] && call.Age >= LongCall
-        ? $"Oldest call: {call.Method} at {view.GetName(call.Member)}, for {Words.For(call.Age)}. See 'rpcnet calls'"
-        : null;
 
     private static Table BySide(ClusterSummary summary)
     {

@@ -63,13 +63,14 @@ internal sealed class CallWindow(TimeProvider time)
             Advance(now);
             var start = (_closed.Count > 0 ? _closed[0].Second : _openSecond) * time.TimestampFrequency;
             var alarmAt = Volatile.Read(ref _alarmAt);
+            var open = new Slice(_openSecond, ReadOpen());
             var counts = new CallCounts
             {
-                Interval = time.GetElapsedTime(Math.Min(start, now - time.TimestampFrequency), now),
+                Interval = FindInterval(time.GetElapsedTime(start, now), _closed.Sum(static slice => slice.Calls) + open.Calls),
                 SinceAlarm = alarmAt >= start ? time.GetElapsedTime(Math.Min(alarmAt, now), now) : null,
             };
             _closed.ForEach(slice => counts.Add(slice.Cells));
-            counts.Add(ReadOpen());
+            counts.Add(open.Cells);
             return counts;
         }
     }
@@ -84,6 +85,20 @@ internal sealed class CallWindow(TimeProvider time)
             counts.Add(ReadOpen());
             return counts;
         }
+    }
+
+    /// <summary>
+    /// The window begins with a call, so it lacks the gap before that call. Without that gap, a rare call that has just ended
+    /// would count as one call a second.
+    /// </summary>
+    private static TimeSpan FindInterval(TimeSpan sinceFirstCall, long calls)
+    {
+        if (calls < 2)
+        {
+            return TimeSpan.FromSeconds(MaxSeconds);
+        }
+
+        return TimeSpan.FromSeconds(Math.Min(Math.Max(1, sinceFirstCall.TotalSeconds) * calls / (calls - 1), MaxSeconds));
     }
 
     private static int CellOf(RpcStatusCode status) => Math.Clamp((int)status, 0, CallCounts.MaxStatus);

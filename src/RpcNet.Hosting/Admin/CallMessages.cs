@@ -43,7 +43,7 @@ internal sealed record CallLists
         _ => $"{Wording.Count(RunningCount, "call")} in progress, oldest first",
     };
 
-    public string DescribeFailed() => Failed is [] ? "No call has failed in the last hour" : "The last failures of each kind, newest first";
+    public string DescribeFailed() => Failed is [] ? "No call has failed in the last hour" : "Recent failures, newest first";
 }
 
 /// <summary>A call at a member, without its contents.</summary>

@@ -5,6 +5,9 @@ internal sealed class ClusterSummary(ClusterView view)
 {
     private const int MaxProblemsOfAKind = 5;
 
+    /// <summary>A younger call may be gone before anybody can look at it.</summary>
+    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5);
+
     public IReadOnlyList<ClusterRole> Roles { get; } = ClusterRole.FindAll(view);
 
     public IReadOnlyList<SingletonSummary> Singletons { get; } = SingletonSummary.FindAll(view);
@@ -36,6 +39,11 @@ internal sealed class ClusterSummary(ClusterView view)
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
     public string? Calls => view.Traffic is { } traffic
         ? $"Callers: {DescribeCallers(traffic)}. Servers: {Describe(new CallTotals(traffic.Methods), showsRefused: true)}"
+        : null;
+
+    /// <summary>Such as "Oldest call: shop.Orders/Export at worker-b, for 14 min"; null without a long call.</summary>
+    public string? Oldest => view.Traffic?.Calls?.Running is [var call, ..] && call.Age >= LongCall
+        ? $"Oldest call: {call.Method} at {view.GetName(call.Member)}, for {Wording.For(call.Age)}"
         : null;
 
     /// <summary>Such as "3 members, 1 failed, 2 draining".</summary>

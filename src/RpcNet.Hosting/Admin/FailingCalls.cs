@@ -24,13 +24,20 @@ internal static class FailingCalls
 
     /// <summary>Returns a sentence for each method whose handlers fail, whoever calls it.</summary>
     /// <remarks>A refused call usually succeeds at another member, and overload has its own sentence.</remarks>
-    public static IEnumerable<string> DescribeServed(ClusterView view) => (view.Traffic?.Methods ?? [])
-        .Select(static r => r.WithoutRefusals())
-        .OfType<MethodTraffic>()
-        .Where(HasAlarms)
-        .GroupBy(static r => r.Method)
-        .OrderBy(static m => m.Key, StringComparer.Ordinal)
-        .Select(m => $"{m.Key} at {List(m.Select(r => view.GetName(r.Member)))} {DescribeOutcome(m)}");
+    public static IEnumerable<string> DescribeServed(ClusterView view)
+    {
+        var seenByCallers = (view.Traffic?.Callers ?? []).Where(HasAlarms).Select(static r => r.Method).ToHashSet(StringComparer.Ordinal);
+        var served = (view.Traffic?.Methods ?? []).Select(static r => r.WithoutRefusals()).OfType<MethodTraffic>();
+        foreach (var method in served.GroupBy(static r => r.Method).OrderBy(static m => m.Key, StringComparer.Ordinal))
+        {
+            var failed = method.Where(HasAlarms).ToList();
+            var repeatsCallers = seenByCallers.Contains(method.Key) && failed.Count == method.Count();
+            if (failed.Count > 0 && !repeatsCallers)
+            {
+                yield return $"{method.Key} at {List(failed.Select(r => view.GetName(r.Member)))} {DescribeOutcome(failed)}";
+            }
+        }
+    }
 
     /// <summary>Such as "failed with Internal (30 % of the calls, 20 s ago)".</summary>
     private static string DescribeOutcome(IEnumerable<MethodTraffic> rows)

@@ -29,7 +29,7 @@ internal static class SlowMembers
         .OrderByDescending(static slow => slow.Median / slow.Usual)
         .Select(slow => string.Create(
             CultureInfo.InvariantCulture,
-            $"{view.GetName(slow.Row.Member)} is {slow.Median / slow.Usual:0} times slower than its peers: {slow.Row.Method} takes "
+            $"{view.GetName(slow.Row.Member)} is {slow.Median / slow.Usual:0} times slower than its peers: {slow.Row.Method} usually takes "
                 + $"{Wording.Latency(slow.Median)} there, and {Wording.Latency(slow.Usual)} elsewhere"));
 
     private static string? FindRole(ClusterView view, string id) =>

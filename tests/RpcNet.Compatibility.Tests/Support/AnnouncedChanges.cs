@@ -42,6 +42,13 @@ public static class AnnouncedChanges
     public static List<string> WithoutAnnounced(this IEnumerable<string> differences) =>
         [.. differences.Where(static d => FindName(d) is not { } name || !Changelog.Contains($"`{name}`"))];
 
-    private static string? FindName(string difference) =>
-        NamesByDifference.GetValueOrDefault(difference) ?? RemovedEvents.GetValueOrDefault(difference.Split(' ')[0]);
+    private static string? FindName(string difference)
+    {
+        if (difference.StartsWith("top --once --json ", StringComparison.Ordinal) && difference.Contains("$.samples", StringComparison.Ordinal))
+        {
+            return "samples";
+        }
+
+        return NamesByDifference.GetValueOrDefault(difference) ?? RemovedEvents.GetValueOrDefault(difference.Split(' ')[0]);
+    }
 }

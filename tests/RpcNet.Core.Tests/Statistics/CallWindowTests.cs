@@ -24,7 +24,19 @@ public sealed class CallWindowTests
         {
             Call(perSecond, 1 / Math.Min(1, perSecond));
             Assert.InRange(ReadRate(), 0.85 * perSecond, 1.15 * perSecond);
-            Assert.InRange(_window.Read().Interval.TotalSeconds, 0.9 * seconds, seconds + 2);
+            Assert.InRange(_window.Read().Interval.TotalSeconds, 0.9 * seconds, (1.03 * seconds) + 2);
+        }
+    }
+
+    [Fact]
+    public void Rate_OfTheFirstRareCalls_IsNotOverstated()
+    {
+        for (var i = 0; i < 5; i++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(20));
+            _window.Add(_time.GetTimestamp(), RpcStatusCode.Ok, hasCallerLeft: false);
+
+            Assert.InRange(ReadRate(), 0.003, 0.051);
         }
     }
 

@@ -45,13 +45,18 @@ public sealed class ClusterSummaryTests
             Calls = { [status] = 1, [RpcStatusCode.Ok] = 3 },
             SinceAlarm = TimeSpan.FromSeconds(secondsAgo),
         };
+        var healthy = row with { Member = "other", Calls = [], Running = 1 };
         var refused = row with { Method = "a/Full", Refused = 1, Refusals = new() { [status] = 1 } };
-        var traffic = new Traffic { Callers = [row with { Target = "cluster:gpu" }], Methods = [row, refused] };
+        var traffic = new Traffic { Callers = [row with { Target = "cluster:gpu" }], Methods = [row, healthy, refused] };
 
-        var summary = new ClusterSummary(ClusterView.Empty.Apply(Update([Member("d", "director")]) with { Traffic = traffic }));
+        var summary = Summarize(traffic);
 
         Assert.Equal(outcome is null ? [] : [$"Calls of a/B from d to cluster:gpu {outcome}", $"a/B at d {outcome}"], summary.Problems);
+        Assert.Equal(outcome is null ? 0 : 1, Summarize(traffic with { Methods = [row] }).Problems.Count());
+        Assert.Equal(outcome is null ? [] : [$"a/B at d {outcome}"], Summarize(new() { Methods = [row] }).Problems);
         Assert.StartsWith("Callers: 0.02 calls/s, 25 % fail. Servers: 0.04 calls/s", summary.Calls, StringComparison.Ordinal);
+
+        static ClusterSummary Summarize(Traffic traffic) => new(ClusterView.Empty.Apply(Update([Member("d", "director")]) with { Traffic = traffic }));
     }
 
     [Fact]

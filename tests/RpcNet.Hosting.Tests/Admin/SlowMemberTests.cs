@@ -45,7 +45,7 @@ public sealed class SlowMemberTests
         var normal = Draw(random, "a", 100, 8, 1);
         var fast = Draw(random, "b", 100, 2, 1);
 
-        Assert.Equal(["a is 4 times slower than its peers: jobs/Run takes 8.4 s there, and 2.1 s elsewhere"], Describe([normal, fast]));
+        Assert.Equal(["a is 4 times slower than its peers: jobs/Run usually takes 8.4 s there, and 2.1 s elsewhere"], Describe([normal, fast]));
         Assert.Empty(Describe([normal, fast with { Member = "gpu" }]));
         Assert.Empty(Describe([normal, fast with { Calls = new() { [RpcStatusCode.InvalidArgument] = 100 } }]));
         Assert.Empty(Describe([Draw(random, "a", 100, 0.001, 1), Draw(random, "b", 100, 0.0001, 1)]));

@@ -1,7 +1,7 @@
 // Changes of members: asks first, says what was done, and offers to undo it.
 
 import { $ } from "./dom.js";
-import { count } from "./format.js";
+import { count, span } from "./format.js";
 
 const questions = {
   drain: m => ({
@@ -13,8 +13,10 @@ const questions = {
   forget: m => ({ title: `Forget ${m.name}?`, text: "The agent leaves the list. It can still connect again.", button: "Forget" }),
   cancel: m => ({
     title: `Cancel ${m.call.method} at ${m.name}?`,
-    text: "Its handler is told to stop, and its caller gets an error. What the call has done so far stays done.",
+    text: `The call ${m.call.id} began ${span(m.call.age)} ago. Its handler is told to stop, and its caller gets an error. `
+      + "What it has done so far stays done.",
     button: "End the call",
+    otherButton: "Keep it",
   }),
   evict: m => m.state === "failed"
     ? { title: `Forget ${m.name}?`, text: "All members forget it. If it's still running, it can join again.", button: "Forget" }
@@ -72,6 +74,7 @@ export class Actions {
     $("confirm-warning").textContent = warning ? `${warning}.` : "";
     $("confirm-warning").hidden = !warning;
     button.textContent = warning ? `${question.button} anyway` : question.button;
+    this.#dialog.querySelector("[value=no]").textContent = question.otherButton ?? "Cancel";
     this.#dialog.returnValue = "";
     this.#dialog.onclose = () => this.#dialog.returnValue === "yes" && this.#apply(action, member);
     this.#opener = document.activeElement;

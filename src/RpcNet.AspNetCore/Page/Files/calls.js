@@ -69,11 +69,7 @@ export class CallLists {
       el("span", { class: "age" }),
       el("span", { class: "what" }, el("strong", {}, ...wrappable(call.method)), ` at ${this.#getName(call.member)}`, el("span")),
       el("span", { class: "who" }, el("span"), el("code", { title: "Trace id" })));
-    if (call.state) {
-      const button = el("button", { type: "button", "aria-label": `Cancel the call ${call.id}` }, "Cancel");
-      button.addEventListener("click", () => this.onCancel(call, this.#getName(call.member)));
-      row.append(button);
-    }
+    if (call.state) row.append(el("button", { type: "button", "aria-label": `Cancel the call ${call.id}` }, "Cancel"));
     return row;
   }
 
@@ -85,6 +81,8 @@ export class CallLists {
    */
   #fillRow(row, call) {
     const [age, what, who] = row.children;
+    const button = row.querySelector("button");
+    if (button) button.onclick = () => this.onCancel(call, this.#getName(call.member));
     setText(age, call.state ? span(call.age) : `${span(call.age)} ago`);
     setText(what.lastElementChild, describeOutcome(call));
     setText(who.children[0], [call.user, call.caller && `from ${this.#getName(call.caller)}`].filter(Boolean).join(" "));

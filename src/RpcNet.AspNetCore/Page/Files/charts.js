@@ -17,11 +17,14 @@ function line(points, { width, height, window, now, top }) {
   return data;
 }
 
-// A bar for each moment with errors of a kind: "errors", or the "alarms" among them.
-function bars(points, kind, { width, height, window, now, top }) {
+// The area under the rate of errors of a kind: "errors", or the "alarms" among them.
+function errorArea(points, kind, { width, height, window, now, top }) {
   const from = now - window;
-  return points.filter(p => p[kind] > 0 && p.time >= from)
-    .map(p => `M${((p.time - from) / window * width).toFixed(1)} ${height}V${Math.min(height - 3, height - p[kind] / top * (height - 2)).toFixed(1)}`).join("");
+  const shown = points.filter(p => p.time >= from);
+  if (!shown.some(p => p[kind] > 0)) return "";
+  const getX = p => ((p.time - from) / window * width).toFixed(1);
+  const getY = p => p[kind] > 0 ? Math.min(height - 2, height - p[kind] / top * (height - 2)).toFixed(1) : height;
+  return `M${getX(shown[0])} ${height}${shown.map(p => `L${getX(p)} ${getY(p)}`).join("")}V${height}Z`;
 }
 
 const highest = points => points.reduce((top, p) => Math.max(top, p.rate), 0);
@@ -37,8 +40,8 @@ export class Sparkline {
     const points = series?.points ?? [];
     const frame = { width: 64, height: 16, window: 60_000, now, top: highest(points) || 1 };
     setAttribute(this.#calls, "d", line(points, frame));
-    setAttribute(this.#errors, "d", bars(points, "errors", frame));
-    setAttribute(this.#alarms, "d", bars(points, "alarms", frame));
+    setAttribute(this.#errors, "d", errorArea(points, "errors", frame));
+    setAttribute(this.#alarms, "d", errorArea(points, "alarms", frame));
   }
 }
 
@@ -64,12 +67,12 @@ export class CallsChart {
     const calls = line(points, frame);
     setAttribute(this.#calls, "d", calls);
     setAttribute(this.#area, "d", calls ? `${calls}V72H${calls.slice(1).split(" ")[0]}Z` : "");
-    setAttribute(this.#errors, "d", bars(points, "errors", frame));
-    setAttribute(this.#alarms, "d", bars(points, "alarms", frame));
+    setAttribute(this.#errors, "d", errorArea(points, "errors", frame));
+    setAttribute(this.#alarms, "d", errorArea(points, "alarms", frame));
     const last = points.at(-1);
     setText(this.#top, highestRate > 0 ? `${rate(highestRate)}/s` : "");
     setText(this.#caption, last
-      ? `${rate(last.rate)} calls/s now${last.errors > 0 ? `, ${rate(last.errors)} fail (bars)` : ""}. Last ${span(window)}`
+      ? `${rate(last.rate)} calls/s now${last.errors > 0 ? `, ${rate(last.errors)} fail (shaded)` : ""}. Last ${span(window)}`
       : "Measuring …");
   }
 }

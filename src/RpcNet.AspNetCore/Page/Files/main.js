@@ -74,6 +74,7 @@ function showSummary() {
   setText($("source"), `as ${cluster.members.get(cluster.observer)?.name ?? cluster.observer} sees it`);
   fillList($("problems"), summary.problems.map(text => `${text}.`));
   setText($("summary"), `${summary.text}.`);
+  setText($("oldest"), summary.oldest ? `${summary.oldest}.` : "");
   setText($("roles"), summary.roles ? `${summary.roles}.` : "");
   setText($("singletons"), summary.singletons ? `${summary.singletons}.` : "");
   const alarm = cluster.isStale ? "(out of date) " : summary.problems.length > 0 ? "(needs action) " : failed ? `(${failed} failed) ` : "";

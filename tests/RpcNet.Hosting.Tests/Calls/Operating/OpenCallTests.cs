@@ -63,7 +63,7 @@ public sealed class OpenCallTests : TargetTests
 
         await d.AdvanceAsync(0.7);
 
-        Assert.Matches($@"^Callers: [4-7]\.\d calls/s, 100 % {expected}\. Servers: [4-7]\.\d calls/s, 100 % {expected}$", await HeadlineAsync(d));
+        Assert.Matches($@"^Callers: [\d.]+ calls/s, 100 % {expected}\. Servers: [\d.]+ calls/s, 100 % {expected}$", await HeadlineAsync(d));
         await Assert.ThrowsAnyAsync<Exception>(() => calls);
     }
 

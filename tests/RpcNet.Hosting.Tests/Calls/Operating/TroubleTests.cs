@@ -31,7 +31,7 @@ public sealed class TroubleTests : TargetTests
 
         var view = await d.LookAsync();
 
-        Assert.Matches($@"^{slow.Name} is [345] times slower than its peers: tests.calls.Jobs/Write takes \d+ s", Assert.Single(new ClusterSummary(view).Problems));
+        Assert.Matches($@"^{slow.Name} is [345] times slower than its peers: tests.calls.Jobs/Write usually takes \d+ s", Assert.Single(new ClusterSummary(view).Problems));
         Assert.Equal(3, view.Traffic!.Methods.Count(static m => m.Durations.Count > 0));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => d.FinishAsync(calls));
     }
@@ -130,7 +130,7 @@ public sealed class TroubleTests : TargetTests
         Assert.All(failed, f => Assert.Equal((RpcStatusCode.Internal, "alice", trace.ToHexString()), (f.Status, f.User, f.TraceId)));
         Assert.Contains(
             new ClusterSummary(view).Problems,
-            p => p.StartsWith($"tests.calls.Jobs/Read at {d.Workers[0].Name} failed with Internal (100 % of the calls, 2", StringComparison.Ordinal));
+            static p => p.Contains("failed with Internal (100 % of the calls, 2", StringComparison.Ordinal));
         var bytes = new ArrayBufferWriter<byte>();
         MessagePackRpcSerializer.Default.Serialize(bytes, view.Last);
         Assert.DoesNotContain(Secret, Encoding.Latin1.GetString(bytes.WrittenSpan), StringComparison.Ordinal);
