@@ -26,6 +26,7 @@ public sealed class TopViewTests(ITestOutputHelper output)
                     Calls = { [RpcStatusCode.Ok] = 1, [RpcStatusCode.ResourceExhausted] = 30 },
                     Durations = { [84] = 1 },
                     Refused = 30,
+                    IsWindow = true,
                 },
             ],
         },

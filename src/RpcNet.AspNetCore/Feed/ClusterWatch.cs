@@ -179,7 +179,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
         EventsSince = FindEventsSince(update),
         Observer = update.Observer,
         HasQuorum = update.HasQuorum,
-        Traffic = update.Traffic is null ? null : new PageTraffic(update.Traffic),
+        Traffic = _view.Last.Traffic is { } traffic ? new PageTraffic(traffic) : null,
         Summary = new PageSummary(_view),
     };
 

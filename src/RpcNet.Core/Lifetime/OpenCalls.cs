@@ -26,10 +26,10 @@ internal sealed class OpenCalls(TimeProvider time)
 
         var hasRoom = Volatile.Read(ref _count) < MaxRows && Interlocked.Increment(ref _count) <= MaxRows;
         var key = hasRoom ? (target, method) : ("other targets", "other methods");
-        return _rows.GetOrAdd(key, static (key, time) => new Row(key.Target, key.Method, new CallWindow(time)), time);
+        return _rows.GetOrAdd(key, static (key, time) => new Row(key.Target, key.Method, time), time);
     }
 
-    internal sealed class Row(string target, string method, CallWindow ended)
+    internal sealed class Row(string target, string method, TimeProvider time)
     {
         private int _open;
         private int _waiting;
@@ -39,7 +39,7 @@ internal sealed class OpenCalls(TimeProvider time)
         public string Method => method;
 
         /// <summary>The outcomes as the callers see them: one for all attempts.</summary>
-        public CallWindow Ended => ended;
+        public CallWindow Ended { get; } = new(time, refusalsNeedAction: true);
 
         /// <summary>Why the last call failed that needs action, if the caller's side decided that.</summary>
         public string? Reason { get; set; }

@@ -17,8 +17,8 @@ internal sealed class CallCounts
 
     public TimeSpan Interval { get; init; }
 
-    /// <summary>How long ago a call last failed in a way that needs action; null if none of these calls did.</summary>
-    public TimeSpan? SinceAlarm { get; init; }
+    /// <summary>The last of these calls that failed in a way that needs action, and whether a later one has succeeded.</summary>
+    public (RpcStatusCode Status, TimeSpan Age, bool HasRecovered)? Alarm { get; init; }
 
     /// <summary>The calls that got the status Cancelled although their callers still waited.</summary>
     public long CancelledByServer => _cells.GetValueOrDefault(CancelledByServerCell);

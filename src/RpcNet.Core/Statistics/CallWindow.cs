@@ -9,7 +9,8 @@ namespace RpcNet.Statistics;
 /// slice stays for as long as it took to collect enough, so a busy method's rate falls to zero soon after its last call.
 /// There's no timer: whoever comes first in a new second closes the last slice. All members may be called concurrently.
 /// </remarks>
-internal sealed class CallWindow(TimeProvider time)
+/// <param name="refusalsNeedAction">True at a caller. A call that one server refuses usually succeeds at another.</param>
+internal sealed class CallWindow(TimeProvider time, bool refusalsNeedAction = false)
 {
     /// <summary>Ten slices hide the jitter of one second, and a drain still shows soon.</summary>
     private const int EnoughSlices = 10;
@@ -26,6 +27,7 @@ internal sealed class CallWindow(TimeProvider time)
     private long _openSecond;
     private long _openUntil = long.MinValue;
     private long _alarmAt = long.MinValue;
+    private volatile RpcStatusCode _alarm;
 
     /// <summary>Counts a call that ends now, and returns its duration.</summary>
     /// <param name="startedAt">The timestamp of its start; null if it was refused.</param>
@@ -61,16 +63,16 @@ internal sealed class CallWindow(TimeProvider time)
         {
             var now = time.GetTimestamp();
             Advance(now);
-            var start = (_closed.Count > 0 ? _closed[0].Second : _openSecond) * time.TimestampFrequency;
-            var alarmAt = Volatile.Read(ref _alarmAt);
-            var open = new Slice(_openSecond, ReadOpen());
+            List<Slice> slices = [.. _closed, new Slice(_openSecond, ReadOpen())];
+            var start = slices[0].Second * time.TimestampFrequency;
+            var alarmAt = Math.Min(Volatile.Read(ref _alarmAt), now);
+            var hasRecovered = slices.Exists(slice => slice.Second > alarmAt / time.TimestampFrequency && slice.HasSuccess);
             var counts = new CallCounts
             {
-                Interval = FindInterval(time.GetElapsedTime(start, now), _closed.Sum(static slice => slice.Calls) + open.Calls),
-                SinceAlarm = alarmAt >= start ? time.GetElapsedTime(Math.Min(alarmAt, now), now) : null,
+                Interval = FindInterval(time.GetElapsedTime(start, now), slices.Sum(static slice => slice.Calls)),
+                Alarm = alarmAt >= start ? (_alarm, time.GetElapsedTime(alarmAt, now), hasRecovered) : null,
             };
-            _closed.ForEach(slice => counts.Add(slice.Cells));
-            counts.Add(open.Cells);
+            slices.ForEach(slice => counts.Add(slice.Cells));
             return counts;
         }
     }
@@ -115,8 +117,9 @@ internal sealed class CallWindow(TimeProvider time)
             Interlocked.Increment(ref _open[CallCounts.FirstRefusalCell + CellOf(status)]);
         }
 
-        if (status.NeedsAction())
+        if (status.NeedsAction() && (refusalsNeedAction || !isRefused))
         {
+            _alarm = status;
             Volatile.Write(ref _alarmAt, now);
         }
     }
@@ -187,6 +190,8 @@ internal sealed class CallWindow(TimeProvider time)
         public (int Cell, int Count)[] Cells { get; } = cells;
 
         public long Calls { get; } = cells.Where(static c => c.Cell <= CallCounts.MaxStatus).Sum(static c => (long)c.Count);
+
+        public bool HasSuccess => Cells is [((int)RpcStatusCode.Ok, _), ..];
 
         /// <summary>The last second in which the window has this slice.</summary>
         public long LastShown { get; set; } = second + MaxSeconds - 1;

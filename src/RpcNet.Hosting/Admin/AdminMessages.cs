@@ -29,6 +29,7 @@ internal sealed record WatchRequest
     public bool Agents { get; init; }
 
     /// <summary>The most running calls, and the most failures, to list with the <see cref="Traffic"/>.</summary>
+    /// <remarks>With 0, as from the tool of 0.6, no row is a window, so that the watcher can add the rows up.</remarks>
     [Key(5)]
     public int Calls { get; init; }
 }
@@ -232,7 +233,7 @@ internal sealed record SingletonInfo
     public string? Problem { get; init; }
 }
 
-/// <summary>The calls that have ended recently, and those that go on. Each message replaces the last.</summary>
+/// <summary>The calls that have ended recently, and those that go on.</summary>
 internal sealed record Traffic
 {
     /// <summary>A row for each method of each member that was called.</summary>
@@ -303,13 +304,19 @@ internal sealed record MethodTraffic
     [Key(10)]
     public long CancelledByServer { get; init; }
 
-    /// <summary>How long ago one of the calls last failed in a way that needs action; null if none has, or nobody knows.</summary>
+    /// <summary>Null if none of the calls has failed in a way that needs action. A server's refusals don't count.</summary>
     [Key(11)]
-    public TimeSpan? SinceAlarm { get; init; }
+    public AlarmInfo? Alarm { get; init; }
 
     /// <summary><see cref="Refused"/> by status; null for none, and if the member has 0.6.</summary>
     [Key(12)]
     public Dictionary<RpcStatusCode, long>? Refusals { get; init; }
+
+    /// <summary>Whether the row covers the method's recent calls. Otherwise it covers only the time since the previous message.</summary>
+    [Key(13)]
+    public bool IsWindow { get; init; }
+
+    public bool HasCalls => Calls.Count + Running + Waiting > 0;
 
     /// <summary>Returns the row without its refused calls; null if nobody knows which those are.</summary>
     public MethodTraffic? WithoutRefusals()
@@ -323,6 +330,11 @@ internal sealed record MethodTraffic
         return this with { Calls = calls.ToDictionary(), Refused = 0, Refusals = null };
     }
 }
+
+/// <summary>The last failure of a method that needs action.</summary>
+/// <param name="HasRecovered">Whether a later call has succeeded.</param>
+internal sealed record AlarmInfo(
+    [property: Key(0)] RpcStatusCode Status, [property: Key(1)] TimeSpan Age, [property: Key(2)] bool HasRecovered);
 
 /// <summary>Only 0.6 sends and reads samples. It can't read a message that lacks their list.</summary>
 internal sealed record CallSample([property: Key(0)] DateTimeOffset Time);

@@ -76,6 +76,6 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
         return DurationHistogram.From(buckets).Percentile(share);
     }
 
-    private double SumRates(Func<RpcStatusCode, bool> counts) =>
+    public double SumRates(Func<RpcStatusCode, bool> counts) =>
         _rows.Sum(m => m.Calls.Where(c => counts(c.Key)).Sum(static c => c.Value) / m.Interval.TotalSeconds);
 }

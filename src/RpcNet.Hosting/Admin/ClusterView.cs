@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RpcNet.Cluster;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -23,6 +24,8 @@ internal sealed record ClusterView
     /// <summary>The recent calls; null until the members have reported them.</summary>
     public Traffic? Traffic { get; init; }
 
+    private IntervalSums Intervals { get; init; } = IntervalSums.None;
+
     /// <summary>Returns a member's label, or its id if there's no label or no such member.</summary>
     public string GetName(string id) => Members.GetValueOrDefault(id)?.Name ?? id;
 
@@ -31,8 +34,17 @@ internal sealed record ClusterView
     {
         var members = Members.RemoveRange(update.Removed).SetItems(update.Members.Select(static m => KeyValuePair.Create(m.Id, m)));
         var agents = update.Agents ?? new([], [], AgentProblem);
+        var intervals = Intervals;
+        if (update.Traffic is { } traffic)
+        {
+            intervals = intervals.Add(
+                update.Time, traffic, id => members.GetValueOrDefault(id) is { State: not MemberState.Failed, Problem: null });
+            update = update with { Traffic = intervals.ToWindows(update.Time, traffic) };
+        }
+
         return new()
         {
+            Intervals = intervals,
             Last = update,
             Members = members,
             Agents = Agents.RemoveRange(agents.Removed).SetItems(agents.Changed.Select(static a => KeyValuePair.Create(a.Id, a))),

@@ -60,8 +60,22 @@ public sealed class CallWindowTests
         Call(100, 3);
 
         Assert.Equal([RpcStatusCode.Ok], _window.Read().ByStatus().Keys);
-        Assert.Null(_window.Read().SinceAlarm);
+        Assert.Null(_window.Read().Alarm);
         Assert.InRange(ReadRate(), 90, 110);
+    }
+
+    [Fact]
+    public void Alarm_IsTheLastFailure_AndKnowsOfLaterSuccesses()
+    {
+        Call(1, 1);
+        Call(1, 5, RpcStatusCode.Unavailable);
+        Call(1, 1, RpcStatusCode.Internal);
+        Call(1, 1, RpcStatusCode.NotFound);
+        _window.Add(startedAt: null, RpcStatusCode.ResourceExhausted, hasCallerLeft: false);
+        Assert.Equal((RpcStatusCode.Internal, TimeSpan.FromSeconds(2), false), _window.Read().Alarm);
+
+        Call(1, 1);
+        Assert.Equal((RpcStatusCode.Internal, TimeSpan.FromSeconds(3), true), _window.Read().Alarm);
     }
 
     [Theory]
@@ -73,7 +87,7 @@ public sealed class CallWindowTests
 
         _time.Advance(TimeSpan.FromSeconds(290));
         Assert.Equal(calls, CountCalls());
-        Assert.InRange(_window.Read().SinceAlarm!.Value.TotalSeconds, 290, 291);
+        Assert.InRange(_window.Read().Alarm!.Value.Age.TotalSeconds, 290, 291);
 
         _time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal(0, CountCalls());

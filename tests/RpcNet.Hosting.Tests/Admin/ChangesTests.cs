@@ -88,13 +88,27 @@ public sealed class ChangesTests
     public void Traffic_OfAMemberThatNoLongerAnswers_IsUnknown()
     {
         Answer(calls: 10, at: 1);
-        _members.ForEach(static m => m.Last = m.Last! with { Report = m.Last.Report with { Calls = new() { RunningCount = 1 } } });
+        AddWindows();
         _members[3].Problem = "it doesn't answer in time";
 
         var traffic = Next()!.Traffic!;
 
         Assert.Equal((499 * 5, 499), (traffic.Methods.Count, traffic.Calls!.RunningCount));
         Assert.Equal(["worker-3"], traffic.Calls.Unlisted);
+    }
+
+    [Fact]
+    public void Watcher_OfTheLastRelease_GetsNoWindows_BecauseItAddsRowsUp()
+    {
+        var old = new Changes(new WatchRequest { Follow = true, Traffic = true });
+        Answer(calls: 10, at: 1);
+        AddWindows();
+        Assert.Null(Next(old)!.Traffic);
+
+        Answer(calls: 13, at: 2);
+        AddWindows();
+
+        Assert.Equal([3], Next(old)!.Traffic!.Methods.Select(static m => m.Calls[RpcStatusCode.Ok]).Distinct());
     }
 
     [Fact]
@@ -138,8 +152,13 @@ public sealed class ChangesTests
         return writer.WrittenCount;
     }
 
-    private ClusterUpdate? Next() =>
-        _changes.Next(new ClusterObserver.Round(_questions, [.. _members], _events), _journal, new ClusterUpdate { Observer = "worker-0", HasQuorum = true });
+    private void AddWindows() => _members.ForEach(static m => m.Last = m.Last! with
+    {
+        Report = m.Last.Report with { Recent = new() { Methods = m.Last.Report.Methods!, Calls = new() { RunningCount = 1 } } },
+    });
+
+    private ClusterUpdate? Next(Changes? changes = null) =>
+        (changes ?? _changes).Next(new ClusterObserver.Round(_questions, [.. _members], _events), _journal, new ClusterUpdate { Observer = "worker-0", HasQuorum = true });
 
     private void Update(int i, ClusterMember member) => _members[i].Update(member, TimeProvider.System.GetUtcNow(), phi: null, []);
 

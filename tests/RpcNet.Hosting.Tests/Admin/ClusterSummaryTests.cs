@@ -34,8 +34,8 @@ public sealed class ClusterSummaryTests
     [Theory]
     [InlineData(RpcStatusCode.Unavailable, 1, "failed with Unavailable (25 % of the calls)")]
     [InlineData(RpcStatusCode.Internal, 20, "failed with Internal (25 % of the calls, 20 s ago)")]
-    [InlineData(RpcStatusCode.NotFound, 1, null)]
-    public void Calls_ThatFailed_AreAProblemUnlessTheApplicationAnswered(RpcStatusCode status, int secondsAgo, string? outcome)
+    [InlineData(RpcStatusCode.Internal, 61, null)]
+    public void Calls_ThatFailed_AndThenSucceeded_AreAProblemForAMinute_WithoutTheirReason(RpcStatusCode status, int secondsAgo, string? outcome)
     {
         var row = new MethodTraffic
         {
@@ -43,7 +43,9 @@ public sealed class ClusterSummaryTests
             Method = "a/B",
             Interval = TimeSpan.FromSeconds(200),
             Calls = { [status] = 1, [RpcStatusCode.Ok] = 3 },
-            SinceAlarm = TimeSpan.FromSeconds(secondsAgo),
+            Alarm = new(status, TimeSpan.FromSeconds(secondsAgo), HasRecovered: true),
+            Reason = "No server takes calls.",
+            IsWindow = true,
         };
         var healthy = row with { Member = "other", Calls = [], Running = 1 };
         var refused = row with { Method = "a/Full", Refused = 1, Refusals = new() { [status] = 1 } };
@@ -57,6 +59,29 @@ public sealed class ClusterSummaryTests
         Assert.StartsWith("Callers: 0.02 calls/s, 25 % fail. Servers: 0.04 calls/s", summary.Calls, StringComparison.Ordinal);
 
         static ClusterSummary Summarize(Traffic traffic) => new(ClusterView.Empty.Apply(Update([Member("d", "director")]) with { Traffic = traffic }));
+    }
+
+    [Fact]
+    public void Calls_OfTheLastRelease_AreAddedUpForAMinute()
+    {
+        const string Problem = "Calls of a/B from d to cluster:gpu failed with Unavailable";
+        var failed = Next(ClusterView.Empty.Apply(Update([Member("d", "director")])), 0, RpcStatusCode.Unavailable);
+        var recovered = Next(failed, 10, RpcStatusCode.Ok);
+
+        Assert.Equal([$"{Problem} (100 % of the calls). Nobody answers"], new ClusterSummary(failed).Problems);
+        Assert.Equal([$"{Problem} (50 % of the calls, 20 s ago)"], new ClusterSummary(Next(recovered, 20)).Problems);
+        Assert.Equal("Callers: 0.1 calls/s, 50 % fail. Servers: 0 calls/s", new ClusterSummary(Next(recovered, 20)).Calls);
+        Assert.Empty(new ClusterSummary(Next(recovered, 61)).Problems);
+
+        // An application's answer needs no action.
+        Assert.Empty(new ClusterSummary(Next(recovered, 61, RpcStatusCode.NotFound)).Problems);
+
+        static ClusterView Next(ClusterView view, int seconds, params RpcStatusCode[] calls)
+        {
+            var row = new MethodTraffic { Member = "id-d", Target = "cluster:gpu", Method = "a/B", Reason = "Nobody answers." };
+            var rows = calls.Select(status => row with { Interval = TimeSpan.FromSeconds(1), Calls = new() { [status] = 1 } });
+            return view.Apply(Update([]) with { Time = Now.AddSeconds(seconds), Traffic = new() { Callers = [.. rows] } });
+        }
     }
 
     [Fact]

@@ -102,7 +102,7 @@ internal sealed class AdminService(
     private async IAsyncEnumerable<ClusterObserver.Round> FollowAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _drainStarted);
-        var watch = await observer.StartAsync(request.Traffic, ended.Token).ConfigureAwait(false);
+        var watch = await observer.StartAsync(request, ended.Token).ConfigureAwait(false);
         await using var watching = watch.ConfigureAwait(false);
         var interval = request.Interval < MaxInterval ? request.Interval : MaxInterval;
         while (true)

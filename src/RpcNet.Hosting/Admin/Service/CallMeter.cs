@@ -37,7 +37,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : IDisposable
             Running = m.Load.Limit.Running,
             Waiting = m.Load.Waiting,
         })
-        .Where(HasCalls)];
+        .Where(static row => row.HasCalls)];
 
     /// <summary>As <see cref="Read"/>, for the calls that this process makes.</summary>
     public List<MethodTraffic> ReadOwn(string member, bool isRecent) => [.. (host.OpenCalls?.Rows ?? [])
@@ -48,7 +48,10 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : IDisposable
             Running = row.Running,
             Waiting = row.Waiting,
         })
-        .Where(HasCalls)];
+        .Where(static row => row.HasCalls)];
+
+    public Traffic ReadRecent(string member) =>
+        new() { Methods = Read(member, isRecent: true), Callers = ReadOwn(member, isRecent: true), Calls = ReadCalls(member) };
 
     public List<LoadInfo>? ReadLoads() => _server is null ? null : [.. Methods
         .Where(static m => m.Load is not { InFlight: 0, Waiting: 0, Slots: null, IsOverloaded: false })
@@ -96,13 +99,11 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : IDisposable
         _ => "running",
     };
 
-    private static bool HasCalls(MethodTraffic row) => row.Calls.Count + row.Running + row.Waiting > 0;
-
     private static MethodTraffic CreateRow(string member, string method, CallWindow? window, bool isRecent)
     {
         if (window is null)
         {
-            return new MethodTraffic { Member = member, Method = method, Interval = TimeSpan.FromSeconds(1) };
+            return new MethodTraffic { Member = member, Method = method, Interval = TimeSpan.FromSeconds(1), IsWindow = isRecent };
         }
 
         var counts = isRecent ? window.Read() : window.ReadAll();
@@ -117,7 +118,8 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : IDisposable
             Refused = refusals.Values.Sum(),
             Refusals = refusals.Count > 0 ? refusals : null,
             CancelledByServer = counts.CancelledByServer,
-            SinceAlarm = counts.SinceAlarm,
+            Alarm = counts.Alarm is { } alarm ? new AlarmInfo(alarm.Status, alarm.Age, alarm.HasRecovered) : null,
+            IsWindow = isRecent,
         };
     }
 }

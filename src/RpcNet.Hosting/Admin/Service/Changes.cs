@@ -43,7 +43,8 @@ internal sealed class Changes(WatchRequest request)
         var live = round.Members.Where(static m => m.Info.State != MemberState.Failed).ToList();
         var answers = live.Select(static m => (m.Identity, Answer: m.Problem is null ? m.Last : null))
             .Where(static m => m.Answer is not null).ToDictionary(static m => m.Identity, static m => m.Answer!);
-        if (answers.Values.Any(static answer => answer.Report.Methods is null))
+        var needsTotals = answers.Values.Where(answer => FindRecent(answer) is null).ToList();
+        if (needsTotals.Exists(static answer => answer.Report.Methods is null))
         {
             // Only other watchers were there when the members were asked.
             return null;
@@ -51,36 +52,38 @@ internal sealed class Changes(WatchRequest request)
 
         var before = _counted;
         _counted = answers;
-        if (before is null && answers.Values.Any(static answer => answer.Report.Calls is null))
+        if (before is null && needsTotals.Count > 0)
         {
             return null;
         }
 
+        var members = answers.Select(a => FindRecent(a.Value) ?? Subtract(a.Value, before?.GetValueOrDefault(a.Key))).ToList();
+        var unlisted = live.Where(m => !answers.TryGetValue(m.Identity, out var answer) || FindRecent(answer) is null);
+        var lists = CallLists.Join([.. members.Select(static m => m.Calls).OfType<CallLists>()], Math.Min(request.Calls, CallLists.MaxCalls));
         return new Traffic
         {
-            Methods = [.. answers.SelectMany(a => FindRecent(a.Value, before?.GetValueOrDefault(a.Key), static r => r.Methods))],
-            Callers = [.. answers.SelectMany(a => FindRecent(a.Value, before?.GetValueOrDefault(a.Key), static r => r.OwnCalls))],
+            Methods = [.. members.SelectMany(static m => m.Methods)],
+            Callers = [.. members.SelectMany(static m => m.Callers)],
             UnmeasuredCallers = [.. live.Where(static m => m.Problem is not null).Select(static m => m.Info.Id)],
-            Calls = request.Calls > 0 ? List(live, answers) : null,
+            Calls = request.Calls > 0 ? lists with { Unlisted = [.. unlisted.Select(static m => m.Info.Id)] } : null,
         };
     }
 
-    private CallLists List(List<ObservedMember> live, Dictionary<NodeIdentity, Answer> answers)
-    {
-        var lists = answers.Values.Select(static answer => answer.Report.Calls).OfType<CallLists>().ToList();
-        var unlisted = live.Where(m => answers.GetValueOrDefault(m.Identity)?.Report.Calls is null);
-        return CallLists.Join(lists, Math.Min(request.Calls, CallLists.MaxCalls)) with { Unlisted = [.. unlisted.Select(static m => m.Info.Id)] };
-    }
+    /// <summary>Returns null if the watcher or the member has 0.6, which knows only counts that grow.</summary>
+    private Traffic? FindRecent(Answer answer) => request.Calls > 0 ? answer.Report.Recent : null;
 
-    private static IEnumerable<MethodTraffic> FindRecent(Answer now, Answer? before, Func<MemberReport, List<MethodTraffic>?> getRows)
+    private static Traffic Subtract(Answer now, Answer? before)
     {
-        if (now.Report.Calls is not null)
+        if (before?.Report.Methods is null || ReferenceEquals(before, now))
         {
-            return getRows(now.Report) ?? [];
+            return new Traffic();
         }
 
-        // A member of 0.6 reports counts that only grow.
-        return before is null || ReferenceEquals(before, now) ? [] : Subtract(now, before, getRows);
+        return new Traffic
+        {
+            Methods = [.. Subtract(now, before, static r => r.Methods)],
+            Callers = [.. Subtract(now, before, static r => r.OwnCalls)],
+        };
     }
 
     private static IEnumerable<MethodTraffic> Subtract(Answer now, Answer before, Func<MemberReport, List<MethodTraffic>?> getRows)
@@ -98,6 +101,7 @@ internal sealed class Changes(WatchRequest request)
                     Calls = calls,
                     Durations = Subtract(method.Durations, previous?.Durations),
                     Refused = method.Refused - (previous?.Refused ?? 0),
+                    Refusals = null,
                     CancelledByServer = method.CancelledByServer - (previous?.CancelledByServer ?? 0),
                 };
             }

@@ -26,21 +26,22 @@ internal sealed class ClusterObserver(
     private CancellationTokenSource? _stop;
     private Task _running = Task.CompletedTask;
     private int _watchers;
-    private int _trafficWatchers;
+    private int _recentWatchers;
+    private int _totalsWatchers;
     private volatile Round _latest = new(0, [], new RecentItems<AdminEvent>(0));
 
     /// <summary>Starts to observe, unless others do already.</summary>
-    /// <param name="traffic">Whether the members report their calls.</param>
+    /// <param name="request">What the members have to report.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <returns>The first complete round. Dispose the watch to stop.</returns>
-    public async Task<Watch> StartAsync(bool traffic, CancellationToken cancellationToken)
+    public async Task<Watch> StartAsync(WatchRequest request, CancellationToken cancellationToken)
     {
         await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
         Round round;
         try
         {
             // The first questions must already ask for traffic.
-            _trafficWatchers += traffic ? 1 : 0;
+            CountWatcher(request, 1);
             if (_watchers == 0 || _running.IsCompleted)
             {
                 await StopAsync().ConfigureAwait(false);
@@ -57,7 +58,7 @@ internal sealed class ClusterObserver(
             _changing.Release();
         }
 
-        var watch = new Watch(this, traffic, round);
+        var watch = new Watch(this, request, round);
         try
         {
             while (watch.Round.Members.Count == 0 || !watch.Round.Members.All(static m => m.WasAsked))
@@ -193,11 +194,14 @@ internal sealed class ClusterObserver(
         ObservedMember member, Worker? worker, RecentItems<AdminEvent> events, History history, CancellationToken cancellationToken)
     {
         var last = member.Last?.Report;
+        var needsRecent = Volatile.Read(ref _recentWatchers) > 0;
+        var needsTotals = Volatile.Read(ref _totalsWatchers) > 0;
         var request = new ReportRequest
         {
-            Traffic = Volatile.Read(ref _trafficWatchers) > 0,
+            Traffic = needsRecent || needsTotals,
             EventCursor = last?.EventCursor ?? 0,
-            Recent = true,
+            Recent = needsRecent,
+            SkipsTotals = !needsTotals,
             AwayVersion = last?.Away?.Version ?? 0,
             History = member.Identity == history.Witness && last is null,
         };
@@ -280,12 +284,24 @@ internal sealed class ClusterObserver(
         }
     }
 
-    private async Task LeaveAsync(bool traffic)
+    private void CountWatcher(WatchRequest request, int change)
+    {
+        if (request is { Traffic: true, Calls: > 0 })
+        {
+            _recentWatchers += change;
+        }
+        else if (request.Traffic)
+        {
+            _totalsWatchers += change;
+        }
+    }
+
+    private async Task LeaveAsync(WatchRequest request)
     {
         await _changing.WaitAsync().ConfigureAwait(false);
         try
         {
-            _trafficWatchers -= traffic ? 1 : 0;
+            CountWatcher(request, -1);
             if (--_watchers == 0)
             {
                 await StopAsync().ConfigureAwait(false);
@@ -347,7 +363,7 @@ internal sealed class ClusterObserver(
     }
 
     /// <summary>One watcher.</summary>
-    internal sealed class Watch(ClusterObserver observer, bool traffic, Round round) : IAsyncDisposable
+    internal sealed class Watch(ClusterObserver observer, WatchRequest request, Round round) : IAsyncDisposable
     {
         public Round Round { get; private set; } = round;
 
@@ -358,6 +374,6 @@ internal sealed class ClusterObserver(
                 ? throw new RpcFaultException(RpcStatusCode.Unavailable, "This member has stopped to observe the cluster. Its log says why. Try again.")
                 : observer._latest;
 
-        public async ValueTask DisposeAsync() => await observer.LeaveAsync(traffic).ConfigureAwait(false);
+        public async ValueTask DisposeAsync() => await observer.LeaveAsync(request).ConfigureAwait(false);
     }
 }

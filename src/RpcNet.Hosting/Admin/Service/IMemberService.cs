@@ -37,9 +37,13 @@ internal sealed record ReportRequest
     [Key(4)]
     public long? AwayVersion { get; init; }
 
-    /// <summary>Whether to report recent and single calls. An observer of 0.6 instead subtracts counts that only grow.</summary>
+    /// <summary>Whether to report <see cref="MemberReport.Recent"/>.</summary>
     [Key(5)]
     public bool Recent { get; init; }
+
+    /// <summary>Whether nobody needs the counts since the start, which 0.6 subtracts. A member of 0.6 sends them anyway.</summary>
+    [Key(6)]
+    public bool SkipsTotals { get; init; }
 }
 
 /// <summary>What a member says about itself.</summary>
@@ -64,7 +68,7 @@ internal sealed record MemberReport
     [Key(5)]
     public long EventCursor { get; init; }
 
-    /// <summary>The recent calls if the report has <see cref="Calls"/>, and else all so far; null unless the request asks for them.</summary>
+    /// <summary>All calls since the process started; null unless the request asks for them.</summary>
     [Key(6)]
     public List<MethodTraffic>? Methods { get; init; }
 
@@ -122,7 +126,7 @@ internal sealed record MemberReport
 
     /// <summary>Null unless the request asks for recent calls, and if the member has 0.6.</summary>
     [Key(21)]
-    public CallLists? Calls { get; init; }
+    public Traffic? Recent { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

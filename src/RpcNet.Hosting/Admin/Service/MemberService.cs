@@ -42,6 +42,7 @@ internal sealed class MemberService(
         var local = node.Local;
         var id = local.Id.Value;
         var events = request.EventCursor;
+        var needsTotals = request is { Traffic: true, SkipsTotals: false };
         return new(new MemberReport
         {
             StartedAt = _startedAt,
@@ -50,11 +51,11 @@ internal sealed class MemberService(
             RpcNetVersion = OwnVersion,
             Events = journal.ReadAfter(ref events).FindAll(e => request.History || !Journal.IsSeenByAll(e.Kind)),
             EventCursor = events,
-            Methods = request.Traffic ? meter.Read(id, request.Recent) : null,
-            Calls = request is { Traffic: true, Recent: true } ? meter.ReadCalls(id) : null,
+            Methods = needsTotals ? meter.Read(id, isRecent: false) : null,
+            Recent = request.Recent ? meter.ReadRecent(id) : null,
             Ejections = journal.Ejections,
             Failures = request.History ? FindFailures() : [],
-            OwnCalls = request.Traffic ? meter.ReadOwn(id, request.Recent) : null,
+            OwnCalls = needsTotals ? meter.ReadOwn(id, isRecent: false) : null,
             Drain = new DrainReport
             {
                 IsDraining = MemberConditions.IsDraining(local.Tags),
