@@ -318,7 +318,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         await using var server = await ServerHost.StartAsync(services => services.AddRpcNet().AddService<IEcho>(new MemberEcho("alone", _gate)));
         var alone = await Tool.RunAsync("members", "--cluster", server.Address);
         Assert.Equal(64 + (int)RpcStatusCode.Unimplemented, alone.Code);
-        Assert.Contains($"{server.Address} has no admin service.", alone.Errors, StringComparison.Ordinal);
+        Assert.Contains($"{server.Address} isn't a member of a cluster", alone.Errors, StringComparison.Ordinal);
     }
 
     private async Task StartAsync(string id, string role) => _members[id] = await ServerHost.StartAsync(

@@ -18,15 +18,18 @@ internal static class CallsCommand
             HelpName = "COUNT",
         };
         limit.AcceptRange(1, CallLists.MaxCalls);
-        var command = new Command("calls", "Shows the calls that members are handling, oldest first, and the last hour's failures.") { limit };
+        var command = new Command("calls", "Shows the calls that members are handling, oldest first, and the last hour's failures.");
+        command.Options.Add(limit);
         return options.AddTo(command).RunsAsync(async (result, console, token) =>
         {
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
             await using var closing = client.ConfigureAwait(false);
-            var request = new WatchRequest { Traffic = true, Calls = result.GetResult(limit) is null ? DefaultLimit : result.GetValue(limit) };
+            var most = result.GetResult(limit) is null ? DefaultLimit : result.GetValue(limit);
+            var request = new WatchRequest { Traffic = true, Calls = most };
             var view = await client.FollowAsync(request, token).FirstAsync(static v => v.Traffic is not null, token).ConfigureAwait(false);
             var calls = view.Traffic!.Calls ?? throw new RpcFaultException(
-                RpcStatusCode.Unimplemented, $"{client.Address} has an older version of RpcNet that can't list calls. Ask another member with --cluster.");
+                RpcStatusCode.Unimplemented,
+                $"{client.Address} has an older version of RpcNet that can't list calls. Ask another member with --cluster.");
             if (options.IsJson(result))
             {
                 Json.Write(console.Output, Json.Of(view, calls));

@@ -103,7 +103,9 @@ internal sealed class ClusterClient : IAsyncDisposable
     private static bool IsWithoutAdmin(RpcFaultException fault) => fault is { Status: RpcStatusCode.Unimplemented, MayHaveExecuted: false };
 
     private RpcFaultException Explain(RpcFaultException fault) => new(
-        fault.Status, $"{Address} has no admin service. It's not a member of a cluster. Ask another member with --cluster.", innerException: fault);
+        fault.Status,
+        $"{Address} isn't a member of a cluster, or its version of RpcNet can't do this. Ask another member with --cluster.",
+        innerException: fault);
 
     /// <summary>Waits for a stream's next message. Returns false if the client has moved to another member instead.</summary>
     private async Task<bool> NextOrMoveAsync(IAsyncEnumerator<ClusterUpdate> updates, CancellationTokenSource call, CancellationToken cancellationToken)

@@ -7,7 +7,10 @@ internal static class ClusterCommands
 {
     public static void AddTo(RootCommand root)
     {
-        Command[] commands = [MembersCommand.Create(), TopCommand.Create(), CallsCommand.Create(), EventsCommand.Create(), .. ActionCommands.Create()];
+        Command[] commands =
+        [
+            MembersCommand.Create(), TopCommand.Create(), CallsCommand.Create(), EventsCommand.Create(), .. ActionCommands.Create(),
+        ];
         foreach (var command in commands)
         {
             root.Subcommands.Add(command);
