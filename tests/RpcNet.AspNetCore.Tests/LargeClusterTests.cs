@@ -62,6 +62,7 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
     {
         Methods = members.ConvertAll(m => new MethodTraffic
         {
+            IsWindow = true,
             Member = m.Id,
             Method = "shop.v1.Orders/Place",
             Interval = TimeSpan.FromSeconds(1),

@@ -72,12 +72,25 @@ internal sealed class Shop(DateTimeOffset now)
             Traffic = new Traffic
             {
                 Methods = served,
+                Calls = new() { Running = [Export], RunningCount = 1 },
 
                 // Failed calls succeed at another worker.
                 Callers = [.. served.Select(static m => m with { Member = "director", Target = "cluster:role=worker", Calls = new() { [RpcStatusCode.Ok] = m.Calls[RpcStatusCode.Ok] } })],
             },
         };
     }
+
+    private static CallInfo Export => new()
+    {
+        Id = "5f3a9c21",
+        Member = "worker-1",
+        Method = "shop.v1.Orders/Export",
+        Age = TimeSpan.FromMinutes(14),
+        State = "running",
+        User = "alice",
+        Caller = "director",
+        TraceId = "4bf92f3577b34da6a3ce929d0e0e4736",
+    };
 
     private static MemberInfo Create(string id, string zone, string role, int load) => FakeAdmin.Member(id) with
     {
@@ -99,6 +112,7 @@ internal sealed class Shop(DateTimeOffset now)
             Member = member.Id,
             Method = method.Method,
             Interval = TimeSpan.FromSeconds(3),
+            IsWindow = true,
             Calls = failed == 0 ? new() { [RpcStatusCode.Ok] = calls } : new() { [RpcStatusCode.Ok] = calls, [RpcStatusCode.Unavailable] = failed },
             Durations = new() { [method.Bucket] = calls * 9 / 10, [method.Bucket + 7] = calls / 10 },
         };

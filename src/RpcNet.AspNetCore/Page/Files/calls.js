@@ -52,7 +52,7 @@ export class CallLists {
    * @returns {void}
    */
   #showList(name, calls, text) {
-    const list = $(`${name}-calls`);
+    const list = /** @type {HTMLElement} */ ($(`${name}-calls`));
     setText($(`${name}-count`), text);
 
     // Calls come and go every second. A list keeps its height, so that nothing below it jumps.
