@@ -406,7 +406,14 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
         _lifetime.ThrowIfEnded(mayHaveExecuted: !frame.Header.Flags.HasFlag(FrameFlags.NotExecuted));
         _ticket = ResponseReader.ReadTicket(frame.Header, extension, _setup.Slot)
-            ?? throw _responses.ReadFault(_method, frame.Header, extension);
+            ?? throw ExplainFault(_responses.ReadFault(_method, frame.Header, extension));
+    }
+
+    /// <summary>A connection that ends cancels the call's input, and the server's answer to that can still arrive.</summary>
+    private RpcFaultException ExplainFault(RpcFaultException fault)
+    {
+        var followsLoss = fault.Status == RpcStatusCode.Cancelled && _status.Ended.IsCancellationRequested;
+        return followsLoss ? _status.CreateLostFault(fault, mayHaveExecuted: true) : fault;
     }
 
     /// <summary>Returns what the caller gets if the call was recalled or its input has failed; otherwise null.</summary>
@@ -435,7 +442,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             RpcProtocolException { ErrorCode: RpcErrorCode.LimitExceeded } =>
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
             RpcProtocolException => Faults.BadResponse(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", e),
-            TransportException { Error: TransportError.StreamAborted } t => ResponseReader.CreateAbortedFault(_method, t),
+            TransportException { Error: TransportError.StreamAborted } t => ExplainFault(ResponseReader.CreateAbortedFault(_method, t)),
             TransportException t => _status.CreateLostFault(t, mayHaveExecuted: true),
             _ => _status.Ended.IsCancellationRequested ? _status.CreateLostFault(e, mayHaveExecuted: true) : e,
         };
