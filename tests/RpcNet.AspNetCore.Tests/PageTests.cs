@@ -57,6 +57,7 @@ public sealed class PageTests(Browser browser)
         await Expect(dialog).ToBeHiddenAsync();
         Assert.All(cluster.Registry.Workers, static w => Assert.Equal(RpcEndpointState.Ready, w.State));
 
+        await cluster.WaitForSteadyCallsAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Drain worker-a" }).ClickAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await Expect(tab.Row("worker-a")).ToHaveAttributeAsync("data-state", "draining");
@@ -78,6 +79,7 @@ public sealed class PageTests(Browser browser)
         await Expect(page.Locator("header")).ToContainTextAsync("Cluster rpcnet");
         await Expect(page.Locator("#environment")).ToHaveTextAsync("Development");
         await Expect(page.Locator("#targets")).ToContainTextAsync("cluster:role=worker");
+        await cluster.WaitForSteadyCallsAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Drain worker-a" }).ClickAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Drain", Exact = true }).ClickAsync();
         await Expect(page.Locator("#roles")).ToContainTextAsync("worker 1 of 2");

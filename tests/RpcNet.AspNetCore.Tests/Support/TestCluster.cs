@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Tests.Support;
 
@@ -52,6 +53,10 @@ internal sealed class TestCluster : IAsyncDisposable
         },
         static app => app.MapRpcNetDashboard().AllowAnonymous());
 
+    /// <summary>The calls of a few seconds are a burst, which stays in the rates for minutes. Steady calls leave them soon.</summary>
+    public Task WaitForSteadyCallsAsync() => Eventually.True(
+        () => _members.Where(static m => m.Key != "director").All(static m => HasDroppedOldCalls(m.Value)), "the workers' calls are steady");
+
     /// <summary>Ends a member without a good-bye.</summary>
     public async Task KillAsync(string id)
     {
@@ -66,6 +71,13 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             await member.DisposeAsync();
         }
+    }
+
+    private static bool HasDroppedOldCalls(WebHost worker)
+    {
+        var meter = worker.Services.GetRequiredService<CallMeter>();
+        var all = new CallTotals(meter.Read("", isRecent: false)).Count;
+        return new CallTotals(meter.Read("", isRecent: true)).Count < all;
     }
 
     /// <summary>Calls the workers, so that there's something to see.</summary>
