@@ -64,6 +64,8 @@ public sealed class OpenCallTests : TargetTests
         await d.AdvanceAsync(0.7);
 
         Assert.Matches($@"^Callers: [\d.]+ calls/s, 100 % {expected}\. Servers: [\d.]+ calls/s, 100 % {expected}$", await HeadlineAsync(d));
+        var traffic = (await d.LookAsync()).Traffic!;
+        Assert.Equal((JobKinds.Length, JobKinds.Length), (new CallTotals(traffic.Callers).Count, new CallTotals(traffic.Methods).Count));
         await Assert.ThrowsAnyAsync<Exception>(() => calls);
     }
 
