@@ -172,7 +172,7 @@ internal sealed class ClusterClient : IAsyncDisposable
 
             try
             {
-                // Every version has this call, and whoever may follow may make it.
+                // Every version has this call, and it needs the same rights as the stream.
                 await Service.WithTimeout(AnswerTimeout).WatchAsync(new WatchRequest(), cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (RpcFaultException e) when (e.Status is RpcStatusCode.DeadlineExceeded or RpcStatusCode.Unavailable)

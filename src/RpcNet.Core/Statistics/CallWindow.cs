@@ -7,7 +7,7 @@ namespace RpcNet.Statistics;
 /// <remarks>
 /// Each second in which calls end is a slice. The window has the newest slices that are enough to tell a rate and a median. A
 /// slice stays for as long as it took to collect enough, so a busy method's rate falls to zero soon after its last call.
-/// There's no timer: whoever comes first in a new second closes the last slice. All members may be called concurrently.
+/// There's no timer: the first call or reading in a new second closes the last slice. All members may be called concurrently.
 /// </remarks>
 /// <param name="refusalsNeedAction">True at a caller. A call that one server refuses usually succeeds at another.</param>
 internal sealed class CallWindow(TimeProvider time, bool refusalsNeedAction = false)

@@ -27,7 +27,7 @@ internal static class FailingCalls
         }
     }
 
-    /// <summary>Returns a sentence for each method whose handlers fail, whoever calls it.</summary>
+    /// <summary>Returns a sentence for each method whose handlers fail. This includes calls from outside the cluster.</summary>
     /// <remarks>A refused call usually succeeds at another member, and overload has its own sentence.</remarks>
     public static IEnumerable<string> DescribeServed(ClusterView view)
     {
@@ -53,8 +53,16 @@ internal static class FailingCalls
         return $"failed with {last.Status} ({totals.FormatShare(totals.SumRates(status => status == last.Status))} of the calls{when})";
     }
 
-    private static bool IsFailing(MethodTraffic row) =>
-        row.Alarm is { } alarm && row.Calls.ContainsKey(alarm.Status) && (!alarm.HasRecovered || alarm.Age < RecoveryTime);
+    private static bool IsFailing(MethodTraffic row)
+    {
+        if (row.Alarm is not { } alarm)
+        {
+            return false;
+        }
+
+        var isOver = alarm.HasRecovered && alarm.Age >= RecoveryTime;
+        return !isOver && row.Calls.ContainsKey(alarm.Status);
+    }
 
     private static string List(IEnumerable<string> names) => Wording.List(names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
 }
