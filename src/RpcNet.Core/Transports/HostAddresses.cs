@@ -120,6 +120,7 @@ internal static class HostAddresses
             return new TransportException(refusal.Error, $"{string.Join("; ", reasons)}.", refusal.ApplicationErrorCode, refusal)
             {
                 IsBeforeProtocolChoice = refusal.IsBeforeProtocolChoice,
+                HttpStatus = refusal.HttpStatus,
             };
         }
 

@@ -72,4 +72,7 @@ public sealed class TransportException : IOException
 
     /// <summary>Whether a handshake failed before the server had chosen an application protocol. The server may then be any program.</summary>
     internal bool IsBeforeProtocolChoice { get; init; }
+
+    /// <summary>The status with which a web server has refused a WebSocket; 0 for none.</summary>
+    internal int HttpStatus { get; init; }
 }

@@ -166,7 +166,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         await Task.WhenAll(calls, singletons).ConfigureAwait(false);
 
         // The web server stops next, and would wait for its WebSockets. Other agents stay for the calls of services that stop.
-        await DrainAgentsAsync(static c => Carrier.Of(c) is { Socket: null }, _drainTimeout, cancellationToken).ConfigureAwait(false);
+        await DrainAgentsAsync(static c => Carrier.Of(c) is WebSocketCarrier, _drainTimeout, cancellationToken).ConfigureAwait(false);
         Array.ForEach(_background, service => BackgroundServices.Watch(service, host.Watchdog));
         host.Watchdog.WatchHost(_servicesStopped.Task, cancellationToken);
     }

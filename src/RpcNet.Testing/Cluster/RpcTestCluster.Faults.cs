@@ -64,7 +64,6 @@ public sealed partial class RpcTestCluster
         return _pump.DoAsync(() =>
         {
             resumed.IsPaused = false;
-            resumed.Transport!.IsSuspended = false;
             resumed.Clock!.Resume();
             Network.SetReading(resumed.Transport!, reading: true);
         });
@@ -100,6 +99,14 @@ public sealed partial class RpcTestCluster
         });
     }
 
+    /// <summary>Resets all connections of a node, as a firewall or a restarting proxy does. Clients dial again, and calls go on.</summary>
+    /// <exception cref="InvalidOperationException">The node isn't running.</exception>
+    public Task ResetConnectionsAsync(string node)
+    {
+        var reset = Running(node);
+        return _pump.DoAsync(() => Network.ResetConnections(reset.Transport!));
+    }
+
     /// <summary>Restores all links.</summary>
     public Task HealAsync()
     {
@@ -126,7 +133,6 @@ public sealed partial class RpcTestCluster
         return _pump.DoAsync(() =>
         {
             paused.IsPaused = true;
-            paused.Transport!.IsSuspended = isSuspended;
             Action stop = isSuspended ? paused.Clock!.Suspend : paused.Clock!.Pause;
             stop();
             Network.SetReading(paused.Transport!, reading: false);

@@ -1,16 +1,14 @@
 using System.Net;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
+using System.Threading.Channels;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Testing.InMemory;
 
 internal sealed class InMemoryListener(InMemoryTransport transport, TransportListenerOptions options) : ITransportListener
 {
-    private readonly Lock _gate = new();
-    private readonly Queue<InMemoryConnection> _backlog = [];
-    private Waiter<InMemoryConnection>? _accepting;
-    private bool _closed;
+    private readonly Channel<TcpConnection> _ready = Channel.CreateBounded<TcpConnection>(options.Backlog);
+    private readonly TcpConnections _connections = new(transport.Network.Logger, transport.Time);
 
     public InMemoryTransport Transport => transport;
 
@@ -20,109 +18,46 @@ internal sealed class InMemoryListener(InMemoryTransport transport, TransportLis
 
     public async ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        Waiter<InMemoryConnection> accepting;
-        lock (_gate)
+        try
         {
-            if (_accepting is not null)
-            {
-                throw new InvalidOperationException("Another accept is pending.");
-            }
-
-            if (_closed)
-            {
-                throw Disposed();
-            }
-
-            if (_backlog.TryDequeue(out var waiting))
-            {
-                return waiting;
-            }
-
-            accepting = _accepting = new Waiter<InMemoryConnection>(transport.Network);
+            return await _ready.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
-
-        using (cancellationToken.UnsafeRegister(
-            (_, token) => Complete(accepting, a => a.TrySetCanceled(token)), state: null))
+        catch (ChannelClosedException)
         {
-            return await accepting.WaitAsync().ConfigureAwait(false);
+            throw new TransportException(TransportError.Disposed, $"The listener at {LocalEndPoint} was disposed.");
         }
     }
 
-    public ValueTask DisposeAsync()
+    /// <summary>Serves the server's end of a handshake. It doesn't throw.</summary>
+    public async Task ServeAsync(SecureCarrier carrier)
+    {
+        try
+        {
+            var connection = await _connections.AcceptAsync(carrier, options, CancellationToken.None).ConfigureAwait(false);
+            if (connection is not null && !_ready.Writer.TryWrite(connection))
+            {
+                await connection.RefuseAsync().ConfigureAwait(false);
+            }
+        }
+        catch (IOException e)
+        {
+            InMemoryLog.HandshakeFailed(transport.Network.Logger, carrier.Carrier.RemoteEndPoint, LocalEndPoint, e.Message);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
     {
         Close();
-        return ValueTask.CompletedTask;
-    }
-
-    /// <summary>Creates both ends of a connection after the handshake, and queues the server's end for accept.</summary>
-    public InMemoryConnection Establish(
-        InMemoryTransport clientTransport,
-        TransportConnectOptions clientOptions,
-        SslApplicationProtocol protocol,
-        IPEndPoint client,
-        IPEndPoint server,
-        (X509Certificate2 Certificate, IReadOnlyList<X509Certificate2> Intermediates) serverIdentity,
-        (X509Certificate2? Certificate, IReadOnlyList<X509Certificate2> Intermediates) clientIdentity)
-    {
-        lock (_gate)
+        while (_ready.Reader.TryRead(out var untaken))
         {
-            if (_closed || (_accepting is null && _backlog.Count >= options.Backlog))
-            {
-                throw new TransportException(
-                    TransportError.ConnectionRefused, _closed ? $"Nothing is listening at {server}." : $"The backlog of {server} is full.");
-            }
-
-            var pair = InMemoryConnection.CreatePair(
-                new(clientTransport, clientOptions, protocol, client, server, serverIdentity.Certificate, serverIdentity.Intermediates),
-                new(transport, options, protocol, server, client, clientIdentity.Certificate, clientIdentity.Intermediates));
-            if (!Complete(_accepting, a => a.TrySetResult(pair.Server)))
-            {
-                _backlog.Enqueue(pair.Server);
-            }
-
-            return pair.Client;
+            await untaken.DisposeAsync().ConfigureAwait(false);
         }
     }
 
     public void Close()
     {
-        InMemoryConnection[] untaken;
-        lock (_gate)
-        {
-            if (_closed)
-            {
-                return;
-            }
-
-            _closed = true;
-            untaken = [.. _backlog];
-            _backlog.Clear();
-            Complete(_accepting, a => a.TrySetException(Disposed()));
-        }
-
         transport.Network.Unbind(this);
         transport.Remove(this);
-        foreach (var connection in untaken)
-        {
-            connection.CloseNow(options.DefaultCloseErrorCode);
-        }
+        _ready.Writer.TryComplete();
     }
-
-    private bool Complete(Waiter<InMemoryConnection>? accepting, Func<Waiter<InMemoryConnection>, bool> complete)
-    {
-        lock (_gate)
-        {
-            if (accepting is null || accepting != _accepting)
-            {
-                return false;
-            }
-
-            _accepting = null;
-            return complete(accepting);
-        }
-    }
-
-    private TransportException Disposed() =>
-        new(TransportError.Disposed, $"The listener at {LocalEndPoint} was disposed.");
 }

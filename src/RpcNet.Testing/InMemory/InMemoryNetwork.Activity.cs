@@ -50,15 +50,14 @@ public sealed partial class InMemoryNetwork
 
     internal void MessageSent(int count = 1) => Interlocked.Add(ref _delayed, count);
 
-    internal void MessageArrived(int count = 1)
+    internal void MessageArrived()
     {
-        Interlocked.Add(ref _delayed, -count);
+        Interlocked.Decrement(ref _delayed);
         Interlocked.Increment(ref _activity);
     }
 
     /// <summary>Completes an operation on the thread pool. It's in flight until its continuations have run as far as they can.</summary>
-    /// <returns>True.</returns>
-    internal bool Resume<TState>(TState state, Action<TState> complete)
+    internal void Resume(TaskCompletionSource operation)
     {
         Interlocked.Increment(ref _resuming);
 
@@ -69,7 +68,7 @@ public sealed partial class InMemoryNetwork
             {
                 try
                 {
-                    s.complete(s.state);
+                    s.operation.TrySetResult();
                 }
                 finally
                 {
@@ -77,9 +76,8 @@ public sealed partial class InMemoryNetwork
                     Interlocked.Decrement(ref s.Item1._resuming);
                 }
             },
-            (this, state, complete),
+            (this, operation),
             preferLocal: false);
-        return true;
     }
 
     private static Task YieldToThreadPoolAsync()

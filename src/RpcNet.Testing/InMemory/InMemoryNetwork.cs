@@ -32,7 +32,6 @@ public sealed partial class InMemoryNetwork
     private volatile LinkConditions _conditions = LinkConditions.Perfect;
     private int _lastPort = FirstEphemeralPort - 1;
     private int _lastHost;
-    private long _lastConnection;
 
     /// <summary>Creates a network without delays.</summary>
     /// <param name="seed">The seed of random jitter and losses.</param>
@@ -130,9 +129,20 @@ public sealed partial class InMemoryNetwork
     }
 
     /// <summary>
-    /// Kills a transport, as SIGKILL kills a process. Its listeners disappear, and its connections go silent without a close. RpcNet's
-    /// clients and servers notice that at once if they can reach its machine, and others at their idle timeouts. At its own end,
-    /// every operation fails with Disposed. A new transport may use its address.
+    /// Resets all connections of a transport, as a firewall or a restarting proxy does. Messages under way are lost. RpcNet's clients
+    /// dial again, and their calls go on.
+    /// </summary>
+    public void ResetConnections(InMemoryTransport transport)
+    {
+        ArgumentNullException.ThrowIfNull(transport);
+        using var scope = Tracker?.Enter();
+        transport.ResetConnections();
+    }
+
+    /// <summary>
+    /// Kills a transport, as SIGKILL kills a process. Its listeners disappear, and its connections end without a reason. Peers notice
+    /// that at once if they can reach its machine. At its own end, every operation fails with Disposed. A new transport may use its
+    /// address.
     /// </summary>
     public void Kill(InMemoryTransport transport)
     {
@@ -198,8 +208,6 @@ public sealed partial class InMemoryNetwork
         var number = Interlocked.Increment(ref _lastHost);
         return new IPAddress([10, (byte)(number >> 16), (byte)(number >> 8), (byte)number]);
     }
-
-    internal long NextConnectionNumber() => Interlocked.Increment(ref _lastConnection);
 
     internal TimeSpan NextDelay(LinkConditions conditions)
     {

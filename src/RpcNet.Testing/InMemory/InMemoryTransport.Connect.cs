@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
-using Microsoft.Extensions.Logging;
+using System.Net.Sockets;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Testing.InMemory;
 
@@ -47,16 +47,16 @@ public sealed partial class InMemoryTransport
     private async ValueTask<ITransportConnection> ConnectAsync(
         TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
-        if (Network.FindListener(target) is not { } listener)
-        {
-            throw new TransportException(TransportError.ConnectionRefused, $"Nothing is listening at {target}.");
-        }
-
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await HandshakeAsync(options, listener, host, target, either.Token).ConfigureAwait(false);
+            var carrier = await OpenAsync(either.Token).ConfigureAwait(false);
+            return await Connections.ConnectAsync(carrier, options, OpenAsync, either.Token).ConfigureAwait(false);
+        }
+        catch (IOException e) when (e is not TransportException)
+        {
+            throw new TransportException(TransportError.ConnectionRefused, $"Connecting to {target} failed: {e.Message}", innerException: e);
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
@@ -64,54 +64,56 @@ public sealed partial class InMemoryTransport
             throw new TransportException(
                 TransportError.HandshakeTimeout, $"The handshake with {target} did not complete within {options.HandshakeTimeout}.");
         }
+
+        Task<SecureCarrier> OpenAsync(CancellationToken token) => HandshakeAsync(options, host, target, token);
     }
 
-    private async ValueTask<ITransportConnection> HandshakeAsync(
-        TransportConnectOptions options,
-        InMemoryListener listener,
-        string host,
-        IPEndPoint target,
-        CancellationToken cancellationToken)
+    /// <summary>Stands for TLS. Its third flight is that of the engine's settings.</summary>
+    private async Task<SecureCarrier> HandshakeAsync(
+        TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
+        var listener = Network.FindListener(target) ?? throw new TransportException(
+            TransportError.ConnectionRefused,
+            $"Nothing is listening at {target}.",
+            innerException: new SocketException((int)SocketError.ConnectionRefused));
         var outbound = Network.GetLink(this, listener.Transport);
         var inbound = Network.GetLink(listener.Transport, this);
         var local = LocalEndPointTowards(target.Address);
         var name = ServerNames.ToAscii(options.Tls.TargetHost ?? host);
-        X509Certificate2? serverCertificate = null;
-        X509Certificate2? clientCertificate = null;
         try
         {
             await DelayFlightAsync(outbound, listener, cancellationToken).ConfigureAwait(false);
             var protocol = ChooseProtocol(listener.Options, options, target);
-            var identity = SelectServerIdentity(listener.Options.Tls, name);
-            serverCertificate = WithoutKey(identity.Certificate);
+            var server = SelectServerIdentity(listener.Options.Tls, name);
 
             await DelayFlightAsync(inbound, listener, cancellationToken).ConfigureAwait(false);
-            Validate(
-                options.Tls.ValidateServer,
-                new PeerCertificateContext(serverCertificate, identity.Intermediates, name, target),
-                "server");
-            var presented = listener.Options.Tls.ClientCertificates == ClientCertificateMode.None
-                ? null
-                : options.Tls.SelectIdentity?.Invoke();
+            Validate(options.Tls.ValidateServer, new PeerCertificateContext(server.Certificate, server.Intermediates, name, target), "server");
+            var client = listener.Options.Tls.ClientCertificates == ClientCertificateMode.None ? null : options.Tls.SelectIdentity?.Invoke();
+            ValidateClient(listener.Options.Tls, client, local);
 
-            await DelayFlightAsync(outbound, listener, cancellationToken).ConfigureAwait(false);
-            clientCertificate = ValidateClient(listener.Options.Tls, presented, local);
-            return listener.Establish(
-                this, options, protocol, local, target, (serverCertificate, identity.Intermediates), (clientCertificate, presented?.Intermediates ?? []));
+            var requests = new InMemoryPipe(outbound);
+            var responses = new InMemoryPipe(inbound);
+            var hasKeepAlives = options.KeepAliveInterval > TimeSpan.Zero || listener.Options.KeepAliveInterval > TimeSpan.Zero;
+            var near = Add(new(this, responses, requests, local, target) { HasKeepAlives = hasKeepAlives });
+            var far = listener.Transport.Add(new(listener.Transport, requests, responses, target, local) { HasKeepAlives = hasKeepAlives });
+            _ = listener.ServeAsync(Secure(far, isServer: true, protocol, client));
+            return Secure(near, isServer: false, protocol, server);
         }
-        catch (Exception e)
+        catch (TransportException refusal)
         {
-            serverCertificate?.Dispose();
-            clientCertificate?.Dispose();
-            if (e is TransportException refusal)
-            {
-                InMemoryLog.HandshakeFailed(Network.Logger, local, target, refusal.Message);
-            }
-
+            InMemoryLog.HandshakeFailed(Network.Logger, local, target, refusal.Message);
             throw;
         }
     }
+
+    private static SecureCarrier Secure(Carrier carrier, bool isServer, SslApplicationProtocol protocol, TlsIdentity? peer) =>
+        new(carrier, carrier.Stream)
+        {
+            IsServer = isServer,
+            Protocol = protocol,
+            Certificate = peer?.Certificate.RawData,
+            Intermediates = [.. peer?.Intermediates.Select(static certificate => certificate.RawData) ?? []],
+        };
 
     /// <summary>
     /// Delays one flight of a handshake. If the process at either end was killed meanwhile, the handshake waits for its timeout.
@@ -148,24 +150,15 @@ public sealed partial class InMemoryTransport
             TransportError.AuthenticationFailed, $"The server has no certificate for the name '{serverName}'.");
     }
 
-    private static X509Certificate2? ValidateClient(TlsServerOptions tls, TlsIdentity? presented, IPEndPoint client)
+    private static void ValidateClient(TlsServerOptions tls, TlsIdentity? presented, IPEndPoint client)
     {
-        if (presented is null)
+        if (presented is not null)
         {
-            return tls.ClientCertificates != ClientCertificateMode.Required ? null : throw new TransportException(
-                TransportError.AuthenticationFailed, "The server requires a client certificate.");
+            Validate(tls.ValidateClient, new PeerCertificateContext(presented.Certificate, presented.Intermediates, null, client), "client");
         }
-
-        var certificate = WithoutKey(presented.Certificate);
-        try
+        else if (tls.ClientCertificates == ClientCertificateMode.Required)
         {
-            Validate(tls.ValidateClient, new PeerCertificateContext(certificate, presented.Intermediates, null, client), "client");
-            return certificate;
-        }
-        catch
-        {
-            certificate.Dispose();
-            throw;
+            throw new TransportException(TransportError.AuthenticationFailed, "The server requires a client certificate.");
         }
     }
 
@@ -178,7 +171,4 @@ public sealed partial class InMemoryTransport
                 TransportError.AuthenticationFailed, $"The {side}'s certificate was rejected: {reason}.");
         }
     }
-
-    private static X509Certificate2 WithoutKey(X509Certificate2 certificate) =>
-        X509CertificateLoader.LoadCertificate(certificate.RawDataMemory.Span);
 }

@@ -1,19 +1,20 @@
 using System.Net;
 using System.Net.Sockets;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Testing.InMemory;
 
 /// <summary>The transport of one process on an <see cref="InMemoryNetwork"/>.</summary>
 /// <remarks>
-/// Implements the whole contract of <see cref="ITransport"/>, including certificate selection and validation, but doesn't encrypt anything.
-/// Messages of one connection and direction arrive in order, even across streams.
+/// It runs the streams, flow control and keep-alives of the TCP engine over pipes. Certificates are selected and validated, but nothing is
+/// encrypted. Messages of one connection and direction arrive in order, even across streams.
 /// </remarks>
 public sealed partial class InMemoryTransport : ITransport
 {
     private readonly Lock _gate = new();
     private readonly HashSet<InMemoryListener> _listeners = [];
-    private readonly HashSet<InMemoryConnection> _connections = [];
+    private readonly HashSet<InMemoryCarrier> _carriers = [];
     private bool _killed;
     private volatile bool _halted;
     private volatile bool _reading = true;
@@ -45,8 +46,7 @@ public sealed partial class InMemoryTransport : ITransport
 
     internal bool IsKilled => Volatile.Read(ref _killed);
 
-    /// <summary>Whether the whole machine stands still, so that peers can't tell it from one that has failed.</summary>
-    internal bool IsSuspended { get; set; }
+    private TcpConnections Connections => field ??= new TcpConnections(Network.Logger, Time);
 
     /// <summary>False while the process is paused. Messages to it wait.</summary>
     internal bool IsReading
@@ -79,66 +79,61 @@ public sealed partial class InMemoryTransport : ITransport
         }
     }
 
-    internal void Remove(InMemoryConnection connection)
+    internal void Remove(InMemoryCarrier carrier)
     {
         lock (_gate)
         {
-            _connections.Remove(connection);
+            _carriers.Remove(carrier);
         }
     }
 
+    internal void ResetConnections() => Array.ForEach(Copy(_carriers), static carrier => carrier.Break());
+
     internal void Kill()
     {
-        InMemoryListener[] listeners;
-        InMemoryConnection[] connections;
         lock (_gate)
         {
             _killed = true;
-
-            // A halted host closes its listeners when it's disposed. If they failed, it would set this process's exit code.
-            listeners = _halted ? [] : [.. _listeners];
-            connections = [.. _connections];
         }
 
-        foreach (var connection in connections)
-        {
-            connection.Kill();
-        }
+        Array.ForEach(Copy(_carriers), Close);
 
-        foreach (var listener in listeners)
+        // A halted host closes its listeners when it's disposed. If they failed, it would set this process's exit code.
+        if (!_halted)
         {
-            listener.Close();
+            Array.ForEach(Copy(_listeners), static listener => listener.Close());
         }
     }
 
     internal void Halt()
     {
-        InMemoryListener[] listeners;
-        InMemoryConnection[] connections;
-        lock (_gate)
-        {
-            _halted = true;
-            listeners = [.. _listeners];
-            connections = [.. _connections];
-        }
-
-        foreach (var connection in connections)
-        {
-            connection.Halt();
-        }
-
-        foreach (var listener in listeners)
-        {
-            Network.Unbind(listener);
-        }
+        _halted = true;
+        Array.ForEach(Copy(_carriers), Close);
+        Array.ForEach(Copy(_listeners), Network.Unbind);
     }
 
-    internal void Add(InMemoryConnection connection)
+    private InMemoryCarrier Add(InMemoryCarrier carrier)
     {
         lock (_gate)
         {
-            ThrowIfKilled();
-            _connections.Add(connection);
+            _carriers.Add(carrier);
+        }
+
+        if (IsKilled || IsHalted)
+        {
+            Close(carrier);
+        }
+
+        return carrier;
+    }
+
+    private void Close(InMemoryCarrier carrier) => carrier.Close(IsKilled ? DescribeKill() : null);
+
+    private T[] Copy<T>(HashSet<T> items)
+    {
+        lock (_gate)
+        {
+            return [.. items];
         }
     }
 
@@ -171,9 +166,11 @@ public sealed partial class InMemoryTransport : ITransport
     {
         if (_killed)
         {
-            throw new TransportException(TransportError.Disposed, $"The transport '{Host}' was killed.");
+            throw DescribeKill();
         }
     }
+
+    private TransportException DescribeKill() => new(TransportError.Disposed, $"The transport '{Host}' was killed.");
 
     private IPEndPoint LocalEndPointTowards(IPAddress remote)
     {

@@ -3,7 +3,7 @@ namespace RpcNet.Testing.InMemory;
 /// <summary>One direction between two transports: its conditions, whether it's cut, and the messages on it.</summary>
 internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
 {
-    private readonly Dictionary<long, MessageQueue> _queues = [];
+    private readonly List<InMemoryPipe> _pipes = [];
     private readonly List<TaskCompletionSource> _healed = [];
     private volatile LinkConditions? _conditions;
     private volatile bool _cut;
@@ -27,19 +27,19 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
 
     public TimeSpan NextDelay() => network.NextDelay(_conditions ?? network.Conditions);
 
-    public void Add(MessageQueue queue)
+    public void Add(InMemoryPipe pipe)
     {
-        lock (_queues)
+        lock (_pipes)
         {
-            _queues.Add(queue.ConnectionNumber, queue);
+            _pipes.Add(pipe);
         }
     }
 
-    public void Remove(MessageQueue queue)
+    public void Remove(InMemoryPipe pipe)
     {
-        lock (_queues)
+        lock (_pipes)
         {
-            _queues.Remove(queue.ConnectionNumber);
+            _pipes.Remove(pipe);
         }
     }
 
@@ -54,28 +54,28 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
     /// <summary>Sends the held messages, unless the link is still cut.</summary>
     public void Release()
     {
-        MessageQueue[] held;
+        InMemoryPipe[] held;
         TaskCompletionSource[] waiting;
-        lock (_queues)
+        lock (_pipes)
         {
             if (IsCut)
             {
                 return;
             }
 
-            held = [.. _queues.OrderBy(q => q.Key).Select(q => q.Value)];
+            held = [.. _pipes];
             waiting = [.. _healed];
             _healed.Clear();
         }
 
-        foreach (var queue in held)
+        foreach (var pipe in held)
         {
-            queue.Retransmit();
+            pipe.Retransmit();
         }
 
         foreach (var healed in waiting)
         {
-            network.Resume(healed, static h => h.TrySetResult());
+            network.Resume(healed);
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
         while (true)
         {
             TaskCompletionSource healed;
-            lock (_queues)
+            lock (_pipes)
             {
                 if (!IsCut)
                 {
@@ -125,7 +125,7 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
             }
             finally
             {
-                lock (_queues)
+                lock (_pipes)
                 {
                     _healed.Remove(healed);
                 }

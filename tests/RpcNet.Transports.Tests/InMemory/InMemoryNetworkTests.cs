@@ -28,15 +28,13 @@ public sealed class InMemoryNetworkTests
         var (client, server) = await ConnectAsync();
         var stream = await client.OpenStreamAsync(TransportStreamDirection.Bidirectional);
         await stream.WriteAsync("ping"u8.ToArray(), endStream: true);
-        var accepted = server.AcceptStreamAsync();
 
-        Assert.True(accepted.IsCompletedSuccessfully);
         var buffer = new byte[10];
-        var remote = await accepted;
+        var remote = await server.AcceptStreamAsync();
         Assert.Equal(4, await remote.ReadAsync(buffer));
         Assert.Equal(0, await remote.ReadAsync(buffer));
+        await stream.WritesClosed;
         await _network.WaitForIdleAsync(TestContext.Current.CancellationToken);
-        Assert.True(stream.WritesClosed.IsCompletedSuccessfully);
         Assert.Equal(0, _network.InFlight);
     }
 
@@ -91,7 +89,7 @@ public sealed class InMemoryNetworkTests
         await up.WriteAsync(new byte[1], endStream: true);
         await down.WriteAsync(new byte[1], endStream: true);
 
-        Assert.True(client.AcceptStreamAsync().IsCompletedSuccessfully);
+        await client.AcceptStreamAsync();
         var accepting = server.AcceptStreamAsync().AsTask();
         Assert.False(accepting.IsCompleted);
 
@@ -200,7 +198,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public async Task PartitionOneWay_TheDeafSideGoesFirst()
+    public async Task PartitionOneWay_OneSideIsDeafAndTheOtherUnacknowledged()
     {
         var (client, server) = await ConnectAsync();
         _network.PartitionOneWay(_client, _server);
@@ -208,23 +206,22 @@ public sealed class InMemoryNetworkTests
         await AdvanceUntilAsync(() => server.Closed.IsCompleted);
 
         Assert.Equal(TransportError.ConnectionIdle, (await server.Closed).Error);
-        Assert.False(client.Closed.IsCompleted);
         await AdvanceUntilAsync(() => client.Closed.IsCompleted);
-        Assert.Equal(TransportError.ConnectionIdle, (await client.Closed).Error);
+        Assert.Contains("didn't acknowledge", (await client.Closed).Message);
     }
 
     [Fact]
-    public async Task Close_DuringAPartition_IsLostAndThePeerFindsOutByIdling()
+    public async Task Close_DuringAPartition_NeedsNoClockAndArrivesAfterIt()
     {
         var (client, server) = await ConnectAsync();
         _network.Partition(_client, _server);
 
         await client.CloseAsync(5);
-        _network.HealAll();
+        await client.DisposeAsync();
         Assert.False(server.Closed.IsCompleted);
-        await AdvanceUntilAsync(() => server.Closed.IsCompleted);
+        _network.HealAll();
 
-        Assert.Equal(TransportError.ConnectionIdle, (await server.Closed).Error);
+        Assert.Equal(5, (await server.Closed).ApplicationErrorCode);
     }
 
     [Fact]
@@ -243,7 +240,7 @@ public sealed class InMemoryNetworkTests
     {
         var (client, _) = await ConnectAsync(keepAlive: Timeout.InfiniteTimeSpan);
 
-        await AdvanceAsync(2499);
+        await AdvanceAsync(2499, step: 100);
         Assert.False(client.Closed.IsCompleted);
         await AdvanceAsync(1);
 
@@ -266,7 +263,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public async Task Kill_PeersFindOutByIdlingAndASuccessorTakesThePort()
+    public async Task Kill_PeersFindOutAtOnceAndASuccessorTakesThePort()
     {
         var (client, server) = await ConnectAsync();
         var endPoint = client.RemoteEndPoint;
@@ -276,7 +273,7 @@ public sealed class InMemoryNetworkTests
 
         Assert.Equal(TransportError.Disposed, (await server.Closed).Error);
         Assert.Equal(TransportError.Disposed, (await Assert.ThrowsAsync<TransportException>(() => accepting)).Error);
-        Assert.False(client.Closed.IsCompleted);
+        Assert.Equal(TransportError.ConnectionAborted, (await client.Closed).Error);
         var refused = await Assert.ThrowsAsync<TransportException>(
             () => _client.ConnectAsync(ConnectOptions(endPoint)).AsTask());
         Assert.Equal(TransportError.ConnectionRefused, refused.Error);
@@ -285,8 +282,6 @@ public sealed class InMemoryNetworkTests
         var successor = _network.CreateTransport("server");
         await successor.ListenAsync(ListenOptions(endPoint));
         await _client.ConnectAsync(ConnectOptions(endPoint));
-        await AdvanceUntilAsync(() => client.Closed.IsCompleted);
-        Assert.Equal(TransportError.ConnectionIdle, (await client.Closed).Error);
     }
 
     [Fact]

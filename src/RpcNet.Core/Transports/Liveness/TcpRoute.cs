@@ -11,6 +11,9 @@ internal readonly record struct TcpRoute(long Value)
     /// <summary>See <see cref="HashOf"/>.</summary>
     public ushort ServerAddress => (ushort)(Value >> 32);
 
+    /// <summary>The server's address and port.</summary>
+    public long Server => Value >> 16;
+
     /// <summary>Enough of an address to compare it, and too little to reveal it.</summary>
     public static ushort HashOf(IPAddress address) =>
         BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(address.MapToIPv6().GetAddressBytes()));

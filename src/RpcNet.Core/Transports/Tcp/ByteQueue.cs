@@ -39,6 +39,47 @@ internal struct ByteQueue(MemoryAccount memory)
         }
     }
 
+    /// <summary>Copies as many bytes as follow an offset and the target has room for.</summary>
+    public readonly int Peek(int offset, Span<byte> target)
+    {
+        target = target[..Math.Min(target.Length, Count - offset)];
+        var start = _startOfFirst + offset;
+        var copied = 0;
+        foreach (var segment in _segments)
+        {
+            var count = Math.Clamp(segment.Length - start, 0, target.Length - copied);
+            segment.AsSpan(Math.Min(start, segment.Length), count).CopyTo(target[copied..]);
+            copied += count;
+            start = Math.Max(0, start - segment.Length);
+            if (copied == target.Length)
+            {
+                break;
+            }
+        }
+
+        return copied;
+    }
+
+    /// <summary>Removes the first bytes.</summary>
+    public void Skip(int count)
+    {
+        if (count == Count)
+        {
+            Clear();
+            return;
+        }
+
+        Count -= count;
+        var start = _startOfFirst + count;
+        while (start >= _segments.Peek().Length)
+        {
+            start -= _segments.Peek().Length;
+            RemoveFirst();
+        }
+
+        _startOfFirst = start;
+    }
+
     /// <summary>Moves as many bytes as there are and the target has room for.</summary>
     public int Take(Span<byte> target)
     {

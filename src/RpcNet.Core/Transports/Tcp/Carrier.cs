@@ -11,7 +11,11 @@ namespace RpcNet.Transports.Tcp;
 /// </remarks>
 internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remote, TransportPath path) : IDisposable
 {
+    private readonly TaskCompletionSource _disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public Stream Stream => stream;
+
+    public Task Disposed => _disposed.Task;
 
     public IPEndPoint LocalEndPoint => local;
 
@@ -22,11 +26,11 @@ internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remo
     /// <summary>Completes when new calls should use a new connection, because the carrier ends soon; null if that never happens.</summary>
     public Task? Outdated { get; init; }
 
-    /// <summary>The socket whose kernel knows what the peer has received; null if something else lies between.</summary>
-    public virtual Socket? Socket => null;
+    /// <summary>What is known about the sent data. It's nothing if something lies between a socket and the peer.</summary>
+    public virtual TcpProgress Progress => default;
 
     /// <summary>The socket of the first hop, if it's known.</summary>
-    public virtual Socket? SocketBelow { get => field ?? Socket; init; }
+    public virtual Socket? SocketBelow { get; init; }
 
     /// <summary>The hops of a relayed connection, which has no keep-alives of its own. It's silent while one of them is.</summary>
     public IReadOnlyList<PeerStatus> Hops { get; init; } = [];
@@ -34,7 +38,10 @@ internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remo
     /// <summary>Whether data has arrived and waits for a thread.</summary>
     public virtual bool HasUnreadData => false;
 
-    /// <summary>Returns null for a connection of another engine.</summary>
+    /// <summary>Whether a keep-alive is certain to be answered now, so that none is needed. Only a simulated network knows that.</summary>
+    public virtual bool ReachesPeer => false;
+
+    /// <summary>Returns a connection's first carrier, or null for another engine.</summary>
     public static Carrier? Of(ITransportConnection connection) => (connection as TcpConnection)?.Carrier;
 
     /// <summary>Called after the handshake. From now on, the reader neither blocks nor runs user code.</summary>
@@ -45,5 +52,12 @@ internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remo
     /// <summary>Lets the peer read the end of the stream, after all that was written.</summary>
     public abstract ValueTask EndWritesAsync();
 
-    public virtual void Dispose() => stream.Dispose();
+    /// <summary>Disposes the carrier so that the peer's read fails. An end of the stream could pass for the end of this process.</summary>
+    public virtual void Reset() => Dispose();
+
+    public virtual void Dispose()
+    {
+        stream.Dispose();
+        _disposed.TrySetResult();
+    }
 }

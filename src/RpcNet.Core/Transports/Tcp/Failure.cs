@@ -20,6 +20,9 @@ internal enum Failure
 
     /// <summary>The engine has a defect.</summary>
     Internal = 6,
+
+    /// <summary>The server doesn't have the connection that the client wants to continue.</summary>
+    UnknownConnection = 7,
 }
 
 internal static class Failures
@@ -33,6 +36,7 @@ internal static class Failures
             TransportError.ApplicationProtocolMismatch, "The peer and this side support no common application protocol (ALPN)."),
         Failure.Idle => new(TransportError.ConnectionIdle, "The peer received nothing within the idle timeout."),
         Failure.ProtocolViolation => new(TransportError.ProtocolViolation, "The peer reports a protocol violation of this side."),
+        Failure.UnknownConnection => new(TransportError.ConnectionAborted, "The server that answers doesn't have this connection."),
         _ => new(TransportError.ConnectionAborted, $"The peer's engine ended the connection (failure {failure})."),
     };
 

@@ -43,6 +43,9 @@ internal enum FrameKind : byte
 
     /// <summary>Length of the <see cref="PeerSettings"/> that follow. The first frame of each side, and only that.</summary>
     Settings,
+
+    /// <summary>Number of bytes of the connection that this side has received. Only if both sides can continue it.</summary>
+    Acknowledge,
 }
 
 /// <summary>A frame without the bytes that may follow it: its kind and up to two variable-length integers.</summary>
@@ -84,6 +87,33 @@ internal readonly record struct Frame(FrameKind Kind, long First = 0, long Secon
         return size;
     }
 
+    /// <summary>Reads a frame of a handshake and no byte beyond it, and returns its field.</summary>
+    /// <exception cref="TransportException">The peer refuses the connection, or sent another kind of frame.</exception>
+    public static async Task<long> ReceiveAsync(Stream stream, FrameKind kind, CancellationToken cancellationToken)
+    {
+        var bytes = new byte[MaxSize];
+        var count = 0;
+        Frame frame;
+        while (TryRead(bytes.AsSpan(0, count), out frame) == 0)
+        {
+            await stream.ReadExactlyAsync(bytes.AsMemory(count++, 1), cancellationToken).ConfigureAwait(false);
+        }
+
+        if (frame.Kind == FrameKind.Fail)
+        {
+            throw Failures.FromPeer(frame.First);
+        }
+
+        return frame.Kind == kind ? frame.First : throw Failures.Violation($"its first frame was {frame.Kind}");
+    }
+
+    /// <summary>Sends a frame of a handshake.</summary>
+    public ValueTask SendAsync(Stream stream, CancellationToken cancellationToken)
+    {
+        var bytes = new byte[MaxSize];
+        return stream.WriteAsync(bytes.AsMemory(0, Write(bytes)), cancellationToken);
+    }
+
     /// <summary>Writes the frame and returns its size.</summary>
     public int Write(Span<byte> target)
     {
@@ -107,7 +137,7 @@ internal readonly record struct Frame(FrameKind Kind, long First = 0, long Secon
     {
         FrameKind.Data or FrameKind.LastData or FrameKind.Reset or FrameKind.StopSending or FrameKind.StreamCredit => 2,
         FrameKind.AllReceived or FrameKind.BidirectionalStreams or FrameKind.UnidirectionalStreams => 1,
-        FrameKind.Close or FrameKind.Fail or FrameKind.Settings => 1,
+        FrameKind.Close or FrameKind.Fail or FrameKind.Settings or FrameKind.Acknowledge => 1,
         FrameKind.Ping or FrameKind.Pong => 0,
         _ => -1,
     };

@@ -5,13 +5,13 @@ namespace RpcNet.Transports.Tcp;
 /// which only its loop touches. It handles each frame under the connection's lock.
 /// </summary>
 /// <param name="gate">The connection's lock.</param>
-/// <param name="input">The decrypted bytes of the peer.</param>
+/// <param name="input">The bytes of the peer. It gets the acknowledgements.</param>
 /// <param name="streams">Gets the frames of streams.</param>
 /// <param name="sender">Answers pings.</param>
 /// <param name="liveness">Learns that the peer was heard.</param>
 /// <param name="end">Ends the connection with a reason and a last frame. The loop goes on, so it can't return these.</param>
 internal sealed class FrameReceiver(
-    Lock gate, Stream input, TcpStreams streams, FrameSender sender, TcpLiveness liveness, Action<TransportException, Frame?> end)
+    Lock gate, ResumableBytes input, TcpStreams streams, FrameSender sender, TcpLiveness liveness, Action<TransportException, Frame?> end)
 {
     // A TLS record has up to 16 KiB, and SslStream returns one at a time.
     private const int ReceiveBytes = 16 * 1024;
@@ -33,16 +33,14 @@ internal sealed class FrameReceiver(
         try
         {
             var kept = 0;
-            while (await input.ReadAsync(buffer.AsMemory(kept), CancellationToken.None).ConfigureAwait(false) is var read and > 0)
+            while (true)
             {
+                kept += await input.ReadAsync(buffer.AsMemory(kept)).ConfigureAwait(false);
                 liveness.OnHeard();
-                kept += read;
                 var used = Receive(buffer.AsSpan(0, kept));
                 buffer.AsSpan(used, kept - used).CopyTo(buffer);
                 kept -= used;
             }
-
-            throw new EndOfStreamException("the peer closed it without a reason");
         }
         finally
         {
@@ -123,7 +121,7 @@ internal sealed class FrameReceiver(
 
     private void Handle(in Frame frame)
     {
-        if (frame.Kind != FrameKind.Pong)
+        if (frame.Kind is not (FrameKind.Pong or FrameKind.Acknowledge))
         {
             sender.OweSign();
         }
@@ -155,6 +153,9 @@ internal sealed class FrameReceiver(
                 sender.SendPong();
                 break;
             case FrameKind.Pong:
+                break;
+            case FrameKind.Acknowledge:
+                input.Acknowledge(frame.First);
                 break;
             case FrameKind.Close:
                 var message = $"The peer closed the connection with code {frame.First}.";

@@ -11,7 +11,8 @@ namespace RpcNet.Transports.Tcp;
 /// Callers hold the connection's lock, unless a member says otherwise. The loop runs on a thread of the pool, or for one batch
 /// on the thread of a writer or of the liveness timer.
 /// </remarks>
-internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory, TimeProvider time) : IValueTaskSource, IThreadPoolWorkItem
+internal sealed class FrameSender(Lock gate, ResumableBytes output, MemoryAccount memory, TimeProvider time)
+    : IValueTaskSource, IThreadPoolWorkItem
 {
     /// <summary>The most bytes of one stream while others wait.</summary>
     private const int Turn = 16 * 1024;
@@ -34,6 +35,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
     private FrameBuffer _current = new();
     private Frame? _lastFrame;
     private SendTurn? _turn;
+    private long _acknowledged;
     private bool _hasEnded;
     private bool _pingDue;
     private bool _pongDue;
@@ -45,6 +47,8 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
     private bool _isBorrowed;
     private bool _isQueued;
     private bool _hasWork;
+
+    private bool HasFrames => !_next.IsEmpty || _urgent.Count > 0 || _others.Count > 0;
 
     /// <summary>Adds a stream that has frames other than data to send.</summary>
     public void QueueControl(StreamControl stream)
@@ -224,7 +228,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
                 continue;
             }
 
-            var writing = output.WriteAsync(batch, CancellationToken.None);
+            var writing = output.WriteAsync(batch);
             var held = writing.IsCompleted ? 0 : BlockedBytes;
             memory.Add(held);
             await writing.ConfigureAwait(false);
@@ -268,7 +272,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
     {
         lock (gate)
         {
-            return !_next.IsEmpty || _urgent.Count > 0 || _others.Count > 0;
+            return HasFrames;
         }
     }
 
@@ -278,6 +282,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         if (!_hasEnded)
         {
             AddControl();
+            AddAcknowledgement();
             AddData(_urgent, reserved: _others.Count > 0 ? ShareOfOthers : 0);
             AddData(_others, reserved: 0);
         }
@@ -313,6 +318,17 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         AddStreams(FrameKind.UnidirectionalStreams, ref _streamsToGrant[1]);
         AddSign(FrameKind.Ping, ref _pingDue);
         AddSign(FrameKind.Pong, ref _pongDue);
+    }
+
+    // It needs no batch of its own: the peer can't send much without credit, and gets a sign of life otherwise.
+    private void AddAcknowledgement()
+    {
+        var received = output.Received;
+        if (received > _acknowledged && _next.Room >= Frame.MaxSize && HasFrames)
+        {
+            _next.Add(new Frame(FrameKind.Acknowledge, received));
+            _acknowledged = received;
+        }
     }
 
     private void AddStreams(FrameKind kind, ref long count)

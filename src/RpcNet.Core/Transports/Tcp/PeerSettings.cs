@@ -20,60 +20,77 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         BidirectionalStreams = 3,
         UnidirectionalStreams = 4,
         Route = 5,
+        CanContinue = 7,
+        FirstOfSecret = 8,
+        SecondOfSecret = 9,
+        Continues = 10,
     }
 
     /// <summary>The connection's ends as it sees them; null if it doesn't say.</summary>
     public TcpRoute? Route { get; private init; }
 
-    public static async Task SendAsync(Stream stream, TransportConnectionOptions options, TcpRoute route, CancellationToken cancellationToken)
-    {
-        var idle = options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : (long)options.IdleTimeout.TotalMilliseconds;
-        ReadOnlySpan<(Id Id, long Value)> settings =
-        [
-            (Id.IdleTimeout, idle),
-            (Id.StreamWindow, options.GuaranteedStreamWindow),
-            (Id.BidirectionalStreams, options.MaxInboundBidirectionalStreams),
-            (Id.UnidirectionalStreams, options.MaxInboundUnidirectionalStreams),
-            (Id.Route, route.Value),
-        ];
-        var body = new byte[MaxBytes];
-        var length = 0;
-        foreach (var (id, value) in settings)
-        {
-            length += VarInt.Write(body.AsSpan(length), (long)id);
-            length += VarInt.Write(body.AsSpan(length), value);
-        }
+    /// <summary>Whether it can continue the connection on another carrier.</summary>
+    public bool CanContinue { get; init; }
 
-        var frame = new byte[Frame.MaxSize + length];
-        var header = new Frame(FrameKind.Settings, length).Write(frame);
-        body.AsSpan(0, length).CopyTo(frame.AsSpan(header));
-        await stream.WriteAsync(frame.AsMemory(0, header + length), cancellationToken).ConfigureAwait(false);
-    }
+    /// <summary>Only a client has one.</summary>
+    public ConnectionSecret Secret { get; init; }
+
+    /// <summary>Whether this carrier is for the earlier connection that has the <see cref="Secret"/>.</summary>
+    public bool Continues { get; init; }
+
+    public static PeerSettings Of(TransportConnectionOptions options) => new(
+        options.IdleTimeout, options.GuaranteedStreamWindow, options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams);
 
     /// <summary>Reads the peer's first frame.</summary>
     /// <exception cref="TransportException">The peer refuses the connection, or sent something else.</exception>
     public static async Task<PeerSettings> ReceiveAsync(Stream stream, CancellationToken cancellationToken)
     {
-        // Reads no byte beyond the frame, since the connection continues after it.
-        var bytes = new byte[MaxBytes];
-        var count = 0;
-        Frame frame;
-        while (Frame.TryRead(bytes.AsSpan(0, count), out frame) == 0)
+        var length = await Frame.ReceiveAsync(stream, FrameKind.Settings, cancellationToken).ConfigureAwait(false);
+        if (length > MaxBytes)
         {
-            await stream.ReadExactlyAsync(bytes.AsMemory(count++, 1), cancellationToken).ConfigureAwait(false);
+            throw Failures.Violation("its settings are too long");
         }
 
-        switch (frame.Kind)
+        var body = new byte[length];
+        await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
+        return Parse(body);
+    }
+
+    /// <summary>Sends these settings with the carrier's route, and returns the peer's.</summary>
+    /// <inheritdoc cref="ReceiveAsync"/>
+    public async Task<PeerSettings> ExchangeAsync(SecureCarrier carrier, CancellationToken cancellationToken)
+    {
+        await carrier.Stream.WriteAsync(ToFrame(carrier.Route), cancellationToken).ConfigureAwait(false);
+        var peer = await ReceiveAsync(carrier.Stream, cancellationToken).ConfigureAwait(false);
+        carrier.RouteOfPeer = peer.Route;
+        return peer;
+    }
+
+    private byte[] ToFrame(TcpRoute route)
+    {
+        var idle = IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : (long)IdleTimeout.TotalMilliseconds;
+        ReadOnlySpan<(Id Id, long Value)> settings =
+        [
+            (Id.IdleTimeout, idle),
+            (Id.StreamWindow, StreamWindow),
+            (Id.BidirectionalStreams, BidirectionalStreams),
+            (Id.UnidirectionalStreams, UnidirectionalStreams),
+            (Id.Route, route.Value),
+            (Id.CanContinue, CanContinue ? 1 : 0),
+            (Id.FirstOfSecret, Secret.First),
+            (Id.SecondOfSecret, Secret.Second),
+            (Id.Continues, Continues ? 1 : 0),
+        ];
+        Span<byte> body = stackalloc byte[MaxBytes];
+        var length = 0;
+        foreach (var (id, value) in settings)
         {
-            case FrameKind.Settings when frame.First <= MaxBytes:
-                var body = bytes.AsMemory(0, (int)frame.First);
-                await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
-                return Parse(body.Span);
-            case FrameKind.Fail:
-                throw Failures.FromPeer(frame.First);
-            default:
-                throw Failures.Violation($"its first frame was {frame.Kind}");
+            length += VarInt.Write(body[length..], (long)id);
+            length += VarInt.Write(body[length..], value);
         }
+
+        Span<byte> header = stackalloc byte[Frame.MaxSize];
+        return [.. header[..new Frame(FrameKind.Settings, length).Write(header)], .. body[..length]];
     }
 
     private static PeerSettings Parse(ReadOnlySpan<byte> body)
@@ -96,6 +113,10 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
                 Id.BidirectionalStreams => settings with { BidirectionalStreams = value },
                 Id.UnidirectionalStreams => settings with { UnidirectionalStreams = value },
                 Id.Route => settings with { Route = new TcpRoute(value) },
+                Id.CanContinue => settings with { CanContinue = value != 0 },
+                Id.FirstOfSecret => settings with { Secret = settings.Secret with { First = value } },
+                Id.SecondOfSecret => settings with { Secret = settings.Secret with { Second = value } },
+                Id.Continues => settings with { Continues = value != 0 },
                 _ => settings,
             };
         }

@@ -9,7 +9,9 @@ internal sealed class SocketCarrier(Socket socket) : Carrier(
     Sockets.Unmapped(socket.RemoteEndPoint),
     TransportPath.Tcp)
 {
-    public override Socket Socket => socket;
+    public override Socket SocketBelow => socket;
+
+    public override TcpProgress Progress => TcpProgress.Of(socket);
 
     public override bool HasUnreadData => Sockets.HasUnreadData(socket);
 
@@ -19,5 +21,12 @@ internal sealed class SocketCarrier(Socket socket) : Carrier(
         return default;
     }
 
-    public override void Dispose() => socket.Dispose();
+    public override void Reset() => socket.Close(timeout: 0);
+
+    // Disposing the stream would shut the socket down first.
+    public override void Dispose()
+    {
+        socket.Dispose();
+        base.Dispose();
+    }
 }

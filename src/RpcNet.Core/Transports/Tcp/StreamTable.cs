@@ -1,19 +1,18 @@
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>
-/// Owns a connection's streams by id, the credit to open more, and the callers that wait for credit. The TCP engine and
-/// the in-memory engine use it. The caller holds the connection's lock, unless a member says otherwise.
+/// Owns a connection's streams by id, the credit to open more, and the callers that wait for credit.
+/// The caller holds the connection's lock, unless a member says otherwise.
 /// </summary>
 /// <param name="gate">The connection's lock.</param>
 /// <param name="isClient">Whether this side is the client.</param>
 /// <param name="create">Creates a stream from its id, its direction, and whether this side opens it.</param>
-internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, TransportStreamDirection, bool, TStream> create)
-    where TStream : class
+internal sealed class StreamTable(Lock gate, bool isClient, Func<long, TransportStreamDirection, bool, TcpStream> create)
 {
-    private readonly Dictionary<long, TStream> _streams = [];
+    private readonly Dictionary<long, TcpStream> _streams = [];
 
     // These arrays have one element for each direction.
-    private readonly LinkedList<IWaiter<TStream>>[] _opening = [[], []];
+    private readonly LinkedList<TaskCompletionSource<TcpStream>>[] _opening = [[], []];
     private readonly long[] _openCredits = new long[2];
     private readonly long[] _opened = new long[2];
 
@@ -25,25 +24,25 @@ internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, 
 
     private volatile TransportException? _end;
 
-    public Dictionary<long, TStream>.ValueCollection Streams => _streams.Values;
+    public Dictionary<long, TcpStream>.ValueCollection Streams => _streams.Values;
 
     /// <summary>Opens a stream. Returns null if there's no credit.</summary>
-    public TStream? TryOpen(TransportStreamDirection direction)
+    public TcpStream? TryOpen(TransportStreamDirection direction)
     {
         ThrowIfEnded();
         return _openCredits[(int)direction] > 0 ? Open(direction) : null;
     }
 
     /// <summary>Lets a caller wait for a stream until there's credit. Returns its place in the queue.</summary>
-    public LinkedListNode<IWaiter<TStream>> WaitToOpen(TransportStreamDirection direction, IWaiter<TStream> waiter) =>
-        _opening[(int)direction].AddLast(waiter);
+    public LinkedListNode<TaskCompletionSource<TcpStream>> WaitToOpen(TransportStreamDirection direction) =>
+        _opening[(int)direction].AddLast(new TaskCompletionSource<TcpStream>(TaskCreationOptions.RunContinuationsAsynchronously));
 
     /// <summary>Lets a token cancel a wait. Called without the lock.</summary>
-    public CancellationTokenRegistration CancelWith(LinkedListNode<IWaiter<TStream>> place, CancellationToken cancellationToken) =>
-        cancellationToken.UnsafeRegister(
+    public CancellationTokenRegistration CancelWith(LinkedListNode<TaskCompletionSource<TcpStream>> place, CancellationToken cancellation) =>
+        cancellation.UnsafeRegister(
             static (state, token) =>
             {
-                var (table, waiting) = ((StreamTable<TStream>, LinkedListNode<IWaiter<TStream>>))state!;
+                var (table, waiting) = ((StreamTable, LinkedListNode<TaskCompletionSource<TcpStream>>))state!;
                 table.CancelOpen(waiting, token);
             },
             (this, place));
@@ -65,7 +64,7 @@ internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, 
         }
     }
 
-    public TStream? Find(long id) => _streams.TryGetValue(id, out var stream) ? stream : null;
+    public TcpStream? Find(long id) => _streams.TryGetValue(id, out var stream) ? stream : null;
 
     /// <summary>Whether the id is one of those that this side gives to its streams.</summary>
     public bool IsLocal(long id) => StreamIds.IsByClient(id) == isClient;
@@ -74,7 +73,7 @@ internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, 
     public bool WasOpened(long id) => StreamIds.NumberOf(id) < _opened[(int)StreamIds.DirectionOf(id)];
 
     /// <summary>Adds a stream of the peer that <see cref="Find"/> doesn't know. Returns null if the stream has ended.</summary>
-    public TStream? TryAddInbound(long id)
+    public TcpStream? TryAddInbound(long id)
     {
         var direction = StreamIds.DirectionOf(id);
         var number = StreamIds.NumberOf(id);
@@ -128,7 +127,7 @@ internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, 
         }
     }
 
-    private TStream Open(TransportStreamDirection direction)
+    private TcpStream Open(TransportStreamDirection direction)
     {
         _openCredits[(int)direction]--;
         var id = StreamIds.Create(_opened[(int)direction]++, direction, isClient);
@@ -137,7 +136,7 @@ internal sealed class StreamTable<TStream>(Lock gate, bool isClient, Func<long, 
         return stream;
     }
 
-    private void CancelOpen(LinkedListNode<IWaiter<TStream>> place, CancellationToken token)
+    private void CancelOpen(LinkedListNode<TaskCompletionSource<TcpStream>> place, CancellationToken token)
     {
         lock (gate)
         {

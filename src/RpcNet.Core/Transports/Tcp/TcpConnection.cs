@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -9,7 +10,7 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>
-/// Many streams over one TLS connection. It owns the lock and the end of the connection. <see cref="FrameReceiver"/> reads
+/// Many streams over <see cref="ResumableBytes"/>. It owns the lock and the end of the connection. <see cref="FrameReceiver"/> reads
 /// frames, <see cref="FrameSender"/> writes them, <see cref="TcpStreams"/> keeps the streams, and <see cref="TcpLiveness"/>
 /// watches the peer. One lock guards all parts and streams, and nobody awaits anything while holding it.
 /// </summary>
@@ -19,9 +20,10 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly SslStream _tls;
+    private readonly SecureCarrier _first;
+    [SuppressMessage("Usage", "CA2213", Justification = "RunAsync disposes it when the connection has ended.")]
+    private readonly ResumableBytes _bytes;
     private readonly TransportConnectionOptions _options;
-    private readonly PeerCertificateCheck _certificateCheck;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly MemoryAccount _memory;
@@ -38,39 +40,40 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     private volatile TransportException? _end;
 
     /// <summary>Creates the connection after the handshake. <see cref="Start"/> follows.</summary>
+    /// <param name="first">The first carrier.</param>
+    /// <param name="options">This side's options.</param>
+    /// <param name="peer">The peer's settings.</param>
+    /// <param name="redial">Null at a server, and at a client that can't dial again.</param>
+    /// <param name="logger">Where to log.</param>
+    /// <param name="time">The clock.</param>
     public TcpConnection(
-        Carrier carrier,
-        SslStream tls,
-        TransportConnectionOptions options,
-        PeerSettings peerSettings,
-        PeerCertificateCheck certificateCheck,
-        ILogger logger,
-        TimeProvider time)
+        SecureCarrier first, TransportConnectionOptions options, PeerSettings peer, Redial? redial, ILogger logger, TimeProvider time)
     {
-        Carrier = carrier;
-        RouteOfPeer = peerSettings.Route;
-        _tls = tls;
-        _certificateCheck = certificateCheck;
+        _first = first;
         _logger = logger;
         _time = time;
         _options = options;
         _memory = new MemoryAccount(options.Memory);
         _budget = new ReceiveBudget(options, _memory);
-        ApplicationProtocol = tls.NegotiatedApplicationProtocol;
-        RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
-        _sender = new FrameSender(_gate, tls, _memory, time);
-        var context = new StreamContext(_gate, _sender, _budget, _memory, peerSettings.StreamWindow, options.DefaultStreamErrorCode);
-        _streams = new TcpStreams(context, isClient: !tls.IsServer, options, peerSettings, Closed);
-        _liveness = new TcpLiveness(carrier, _sender, options, peerSettings, time);
-        _receiver = new FrameReceiver(_gate, tls, _streams, _sender, _liveness, End);
+        RemoteCertificate = first.Certificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate) : null;
+        var idleTimeout = options.GetIdleTimeout(peer.IdleTimeout);
+        Watch = idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(idleTimeout, time) { CanWait = true };
+        var canContinue = peer.CanContinue && (first.IsServer || redial is not null);
+        _bytes = new ResumableBytes(first, _memory, canContinue ? Watch : null, redial, OnTimer, time);
+        _sender = new FrameSender(_gate, _bytes, _memory, time);
+        var context = new StreamContext(_gate, _sender, _budget, _memory, peer.StreamWindow, options.DefaultStreamErrorCode);
+        _streams = new TcpStreams(context, isClient: !first.IsServer, options, peer, Closed);
+        _liveness = new TcpLiveness(_bytes, _sender, options, Watch, RemoteEndPoint, time);
+        _receiver = new FrameReceiver(_gate, _bytes, _streams, _sender, _liveness, End);
     }
 
-    public SslApplicationProtocol ApplicationProtocol { get; }
+    public SslApplicationProtocol ApplicationProtocol => _first.Protocol;
 
-    public Carrier Carrier { get; }
+    /// <summary>The first carrier, whose addresses the connection keeps.</summary>
+    public Carrier Carrier => _first.Carrier;
 
     /// <inheritdoc cref="PeerSettings.Route"/>
-    public TcpRoute? RouteOfPeer { get; }
+    public TcpRoute? RouteOfPeer => _first.RouteOfPeer;
 
     public TransportPath Path => Carrier.Path;
 
@@ -82,7 +85,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
 
     public Task<TransportException> Closed => _closed.Task;
 
-    public PeerWatch? Watch => _liveness.Watch;
+    public PeerWatch? Watch { get; }
 
     public IReadOnlyList<PeerStatus> Hops => Watch is null ? Carrier.Hops : [Watch.Status];
 
@@ -90,24 +93,22 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     public void ReportStallsTo(RecentFailures stalls) => _liveness.ReportStallsTo(stalls);
 
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() =>
-        [.. _certificateCheck.Intermediates.Select(static der => X509CertificateLoader.LoadCertificate(der))];
+        [.. _first.Intermediates.Select(static der => X509CertificateLoader.LoadCertificate(der))];
 
     public void Start()
     {
         // The connection outlives the call that opened it, so it mustn't keep that call's ambient data.
         using (ExecutionContext.SuppressFlow())
         {
+            lock (_gate)
+            {
+                _liveness.Start(OnTimer);
+            }
+
             Carrier.AllowInlineReads();
             _sending = SendAsync();
             _receiving = Task.Run(ReceiveAsync);
             _running = Task.Run(RunAsync);
-            lock (_gate)
-            {
-                if (_end is null)
-                {
-                    _liveness.Start(OnTimer);
-                }
-            }
         }
     }
 
@@ -125,6 +126,9 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
         End(ClosedHere(), new Frame(FrameKind.Close, errorCode));
         await _sending.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>At a server, continues the connection on a carrier whose client knows its secret.</summary>
+    public bool TryContinue(SecureCarrier carrier) => carrier.HasSamePeerAs(_first) && _bytes.TryContinue(carrier, receivedByPeer: null);
 
     /// <summary>Closes the connection because the listener has no room for it.</summary>
     public ValueTask RefuseAsync()
@@ -153,7 +157,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
         try
         {
             await _sender.RunAsync().ConfigureAwait(false);
-            await Carrier.EndWritesAsync().ConfigureAwait(false);
+            await _bytes.EndWritesAsync().ConfigureAwait(false);
         }
         catch (OutOfMemoryException e) when (_end is null)
         {
@@ -192,13 +196,12 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
                 return;
             }
 
-            if (!_liveness.CheckDelivery())
+            if (_liveness.CheckDelivery() is { } stalled)
             {
-                EndStalled();
-                return;
+                GiveUp(stalled);
             }
 
-            if (_liveness.CheckSilence() is { } loss)
+            if (_end is null && _liveness.CheckSilence() is { } loss)
             {
                 End(loss, new Frame(FrameKind.Fail, (long)Failure.Idle));
                 return;
@@ -210,11 +213,15 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     }
 
     // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
-    private void EndStalled()
+    private void GiveUp(Carrier stalled)
     {
-        var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
-        End(new TransportException(TransportError.ConnectionAborted, message), last: null);
-        Carrier.Socket!.Close(timeout: 0);
+        if (!_bytes.CanContinue)
+        {
+            var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
+            End(new TransportException(TransportError.ConnectionAborted, message), last: null);
+        }
+
+        stalled.Reset();
     }
 
     /// <summary>Ends the connection and everything on it, unless it has already ended.</summary>
@@ -227,6 +234,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
             if (_end is null)
             {
                 _end = why;
+                _bytes.Stop();
                 _receiver.End();
                 _sender.End(last);
                 FinishEnd(why);
@@ -262,7 +270,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
                 End(violation, new Frame(FrameKind.Fail, (long)Failure.ProtocolViolation));
                 break;
             case IOException or SocketException or ObjectDisposedException:
-                var message = Carrier.Socket is null ? e.Message : $"The TCP connection to {RemoteEndPoint} was lost: {e.Message}";
+                var message = Carrier is not SocketCarrier ? e.Message : $"The TCP connection to {RemoteEndPoint} was lost: {e.Message}";
                 End(new(TransportError.ConnectionAborted, message, innerException: e), last: null);
                 break;
             default:
@@ -287,9 +295,8 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
             TcpLog.PeerKeptOpen(_logger, RemoteEndPoint);
         }
 
-        Carrier.Dispose();
+        await _bytes.DisposeAsync().ConfigureAwait(false);
         await loops.ConfigureAwait(false);
-        await _tls.DisposeAsync().ConfigureAwait(false);
     }
 
     private TransportException ClosedHere() => new(TransportError.Disposed, $"The connection to {RemoteEndPoint} was closed by this side.");

@@ -3,11 +3,10 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
-using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
-/// <summary>TLS, and then the settings of both sides.</summary>
+/// <summary>The TLS handshake of a carrier.</summary>
 internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvider time)
 {
     /// <summary>
@@ -18,7 +17,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
     private readonly LogLimiter _rejections = new(time, TimeSpan.FromSeconds(1));
 
     /// <summary>Runs a handshake until the token is cancelled.</summary>
-    public async Task<TcpConnection> RunAsync(Carrier carrier, Func<Task<TcpConnection>> handshake, CancellationToken cancellationToken)
+    public async Task<SecureCarrier> RunAsync(Carrier carrier, Func<Task<SecureCarrier>> handshake, CancellationToken cancellationToken)
     {
         var running = Task.Run(handshake, CancellationToken.None);
         try
@@ -34,7 +33,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
     }
 
-    public async Task<TcpConnection> ConnectAsync(
+    public async Task<SecureCarrier> ConnectAsync(
         Carrier carrier, TransportConnectOptions options, string targetHost, PeerCertificateCheck check)
     {
         var tls = new SslStream(carrier.Stream);
@@ -69,7 +68,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
                 throw Failures.FromPeer((long)Failure.ApplicationProtocolMismatch);
             }
 
-            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
+            return Describe(carrier, tls, check);
         }
         catch
         {
@@ -78,7 +77,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
     }
 
-    public async Task<TcpConnection> AcceptAsync(Carrier carrier, TransportListenerOptions options, HandshakeTurns.Turn? turn = null)
+    public async Task<SecureCarrier> AcceptAsync(Carrier carrier, TransportListenerOptions options, HandshakeTurns.Turn? turn = null)
     {
         var client = carrier.RemoteEndPoint;
         var check = new PeerCertificateCheck(
@@ -102,11 +101,11 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
 
             if (FailureOf(tls, options.Tls, check, client) is { } failure)
             {
-                await RefuseAsync(carrier, tls, failure).ConfigureAwait(false);
+                await Describe(carrier, tls, check).RefuseAsync(failure, CancellationToken.None).ConfigureAwait(false);
                 throw new AuthenticationException($"The client was refused: {failure}. {check.Rejection}");
             }
 
-            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
+            return Describe(carrier, tls, check);
         }
         catch (Exception e)
         {
@@ -144,18 +143,13 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         },
     };
 
-    private static async Task RefuseAsync(Carrier carrier, SslStream tls, Failure failure)
+    private static SecureCarrier Describe(Carrier carrier, SslStream tls, PeerCertificateCheck check) => new(carrier, tls)
     {
-        var frame = new byte[Frame.MaxSize];
-        var size = new Frame(FrameKind.Fail, (long)failure).Write(frame);
-        await tls.WriteAsync(frame.AsMemory(0, size), CancellationToken.None).ConfigureAwait(false);
-        await carrier.EndWritesAsync().ConfigureAwait(false);
-
-        // The client could lose the frame if the socket were closed with unread data.
-        while (await tls.ReadAsync(frame, CancellationToken.None).ConfigureAwait(false) > 0)
-        {
-        }
-    }
+        IsServer = tls.IsServer,
+        Protocol = tls.NegotiatedApplicationProtocol,
+        Certificate = tls.RemoteCertificate?.GetRawCertData(),
+        Intermediates = check.Intermediates,
+    };
 
     private static bool HasProtocol(SslStream tls) => !tls.NegotiatedApplicationProtocol.Protocol.IsEmpty;
 
@@ -199,23 +193,11 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         return Failure.AuthenticationFailed;
     }
 
-    private async Task<TcpConnection> ExchangeSettingsAsync(
-        Carrier carrier, SslStream tls, TransportConnectionOptions options, PeerCertificateCheck check)
-    {
-        var route = TcpRoute.Of(carrier.LocalEndPoint, carrier.RemoteEndPoint, tls.IsServer);
-        await PeerSettings.SendAsync(tls, options, route, CancellationToken.None).ConfigureAwait(false);
-        var settings = await PeerSettings.ReceiveAsync(tls, CancellationToken.None).ConfigureAwait(false);
-        var connection = new TcpConnection(carrier, tls, options, settings, check, logger, time);
-        connection.Start();
-        return connection;
-    }
-
-    private async Task DiscardAsync(Task<TcpConnection> late, EndPoint peer)
+    private async Task DiscardAsync(Task<SecureCarrier> late, EndPoint peer)
     {
         try
         {
-            var connection = await late.ConfigureAwait(false);
-            await connection.DisposeAsync().ConfigureAwait(false);
+            (await late.ConfigureAwait(false)).Dispose();
         }
         catch (Exception e)
         {

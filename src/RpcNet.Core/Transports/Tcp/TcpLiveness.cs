@@ -1,3 +1,4 @@
+using System.Net;
 using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
@@ -8,15 +9,21 @@ namespace RpcNet.Transports.Tcp;
 /// timer, the <see cref="PeerWatch"/> and the times of the last signs of life. Callers hold the connection's lock, unless a
 /// member says otherwise.
 /// </summary>
-internal sealed class TcpLiveness : IDisposable
+/// <param name="bytes">Its carrier is watched, and it gets the time to dial another one.</param>
+/// <param name="sender">Sends the signs of life.</param>
+/// <param name="options">This side's options.</param>
+/// <param name="watch">Null without an idle timeout.</param>
+/// <param name="peer">The peer's address.</param>
+/// <param name="time">The clock.</param>
+internal sealed class TcpLiveness(
+    ResumableBytes bytes, FrameSender sender, TransportConnectionOptions options, PeerWatch? watch, IPEndPoint peer, TimeProvider time)
+    : IDisposable
 {
-    private readonly Carrier _carrier;
-    private readonly FrameSender _sender;
-    private readonly TransportConnectionOptions _options;
-    private readonly TimeProvider _time;
-    private readonly TimeSpan _idleTimeout;
-    private readonly TcpStall? _stall;
-    private readonly SourceAddress? _source;
+    private readonly TimeSpan _idleTimeout = watch?.IdleTimeout ?? Timeout.InfiniteTimeSpan;
+
+    /// <summary>The carrier at the last look; null during a break.</summary>
+    private Carrier? _carrier;
+    private TcpStall? _stall;
     private RecentFailures? _stalls;
     private LivenessTimer? _timer;
     private long _lastHeard;
@@ -25,28 +32,6 @@ internal sealed class TcpLiveness : IDisposable
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
     private bool _isHurried;
-
-    public TcpLiveness(Carrier carrier, FrameSender sender, TransportConnectionOptions options, PeerSettings peer, TimeProvider time)
-    {
-        _carrier = carrier;
-        _sender = sender;
-        _options = options;
-        _time = time;
-        _idleTimeout = options.GetIdleTimeout(peer.IdleTimeout);
-        if (_idleTimeout != Timeout.InfiniteTimeSpan)
-        {
-            _stall = new TcpStall(_idleTimeout);
-            Watch = new PeerWatch(_idleTimeout, time) { CanWait = true };
-        }
-
-        if (options is TransportConnectOptions)
-        {
-            _source = new SourceAddress(time);
-        }
-    }
-
-    /// <summary>Null without an idle timeout. It needs no lock.</summary>
-    public PeerWatch? Watch { get; }
 
     /// <summary>At a client, says where to note that the path may drop large packets. It needs no lock.</summary>
     public void ReportStallsTo(RecentFailures stalls) => _stalls = stalls;
@@ -60,34 +45,31 @@ internal sealed class TcpLiveness : IDisposable
             return;
         }
 
-        Volatile.Write(ref _lastHeard, _time.GetTimestamp());
-        Watch?.OnHeard();
+        Volatile.Write(ref _lastHeard, time.GetTimestamp());
+        watch?.OnHeard();
     }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
     public void Start(Action onTimer)
     {
-        if (_carrier.SocketBelow is { } socket)
-        {
-            Sockets.OutlastPauses(socket);
-        }
-
-        _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
-        _timer = new LivenessTimer(_time, onTimer);
+        Follow(bytes.Carrier);
+        _lastHeard = _lastPing = _lastLook = time.GetTimestamp();
+        _timer = new LivenessTimer(time, onTimer);
         Arm(TimeSpan.MaxValue);
     }
 
     /// <summary>Asks the kernel whether this side's data gets through.</summary>
-    /// <returns>False if the connection must end.</returns>
-    public bool CheckDelivery()
+    /// <returns>The carrier if it must be given up, and otherwise null.</returns>
+    public Carrier? CheckDelivery()
     {
-        if (_stall is null || _carrier.Socket is not { } socket)
+        NoticeChangedCarrier();
+        if (_stall is null || _carrier is null)
         {
-            return true;
+            return null;
         }
 
         var wasHeard = Interlocked.Exchange(ref _wasHeardInStall, false);
-        var delivery = _stall.Check(TcpProgress.Of(socket), _time.GetElapsedTime(0), wasHeard);
+        var delivery = _stall.Check(_carrier.Progress, time.GetElapsedTime(0), wasHeard);
         var hasRecovered = _isStalled && delivery == DeliveryState.Works;
         _isStalled = delivery == DeliveryState.Stalled;
         if (hasRecovered)
@@ -95,13 +77,14 @@ internal sealed class TcpLiveness : IDisposable
             OnHeard();
         }
 
-        var canGoOn = delivery == DeliveryState.Works || (_isStalled && Watch!.TryStall());
-        if (!canGoOn)
+        var canGoOn = delivery == DeliveryState.Works || (_isStalled && watch!.TryStall());
+        if (canGoOn)
         {
-            _stalls?.Add(_carrier.RemoteEndPoint, TransportError.ConnectionAborted);
+            return null;
         }
 
-        return canGoOn;
+        _stalls?.Add(peer, TransportError.ConnectionAborted);
+        return _carrier;
     }
 
     /// <summary>
@@ -112,22 +95,22 @@ internal sealed class TcpLiveness : IDisposable
     {
         NoticeUnreadData();
         ExcusePause();
-        NoticeChangedRoute();
-        var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
+        var silence = time.GetElapsedTime(Volatile.Read(ref _lastHeard));
+        if ((watch is null ? TimeSpan.MaxValue : watch.Check(silence)) is not { } nextCheck)
         {
-            return Watch!.DescribeLoss(_carrier.RemoteEndPoint);
+            return watch!.DescribeLoss(peer);
         }
 
-        HurryRetransmissions(Watch?.IsSilent == true);
+        nextCheck = Min(nextCheck, bytes.Check(watch?.Status.State > PeerState.Alive ? silence : null));
+        HurryRetransmissions(watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            _lastPing = _time.GetTimestamp();
-            _sender.SendPing();
+            _lastPing = time.GetTimestamp();
+            sender.SendPing();
         }
         else
         {
-            _sender.SendSignIfOwed();
+            sender.SendSignIfOwed();
         }
 
         Arm(_stall?.IsWaiting == true ? Min(nextCheck, TcpStall.CheckInterval) : nextCheck);
@@ -137,10 +120,10 @@ internal sealed class TcpLiveness : IDisposable
     public void OnEnded(TransportException why)
     {
         // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
-        var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if (why.Error != TransportError.Disposed && silence >= Watch?.OverdueAfter)
+        var silence = time.GetElapsedTime(Volatile.Read(ref _lastHeard));
+        if (why.Error != TransportError.Disposed && _carrier is not null && silence >= watch?.OverdueAfter)
         {
-            _stalls?.Add(_carrier.RemoteEndPoint, why.Error);
+            _stalls?.Add(peer, why.Error);
         }
 
         HurryRetransmissions(isHurried: false);
@@ -154,7 +137,7 @@ internal sealed class TcpLiveness : IDisposable
     // The kernel doubles the time between retransmissions, so calls would go on long after the network is back.
     private void HurryRetransmissions(bool isHurried)
     {
-        if (isHurried == _isHurried)
+        if (isHurried == _isHurried || _carrier is null)
         {
             return;
         }
@@ -168,42 +151,65 @@ internal sealed class TcpLiveness : IDisposable
         // If the server's large packets are dropped, so are the signs of life behind them. The next connection uses small ones.
         if (isHurried)
         {
-            _stalls?.Add(_carrier.RemoteEndPoint, TransportError.ConnectionIdle);
+            _stalls?.Add(peer, TransportError.ConnectionIdle);
         }
     }
 
     // Data that waits for a thread of the pool is a sign of life too, and may contain a ping.
     private void NoticeUnreadData()
     {
-        if (_carrier.HasUnreadData)
+        if (_carrier is { HasUnreadData: true })
         {
             OnHeard();
-            _sender.OweSign();
+            sender.OweSign();
+        }
+        else if (_carrier is { ReachesPeer: true })
+        {
+            OnHeard();
         }
     }
 
-    // TCP can't migrate, so each call that starts before the idle timeout would be lost. An answer ends this silence too.
-    private void NoticeChangedRoute()
+    private void Follow(Carrier? carrier)
     {
-        if (_source is null || Watch is not { IsSilent: false } || _carrier.SocketBelow is not { } socket)
+        _carrier = carrier;
+        _stall = watch is null ? null : new TcpStall(_idleTimeout);
+        _isStalled = _isHurried = false;
+        if (carrier?.SocketBelow is { } socket)
         {
-            return;
+            Sockets.OutlastPauses(socket);
+        }
+    }
+
+    // A break counts as silence at once, so that calls go elsewhere as they would after a crash.
+    private void NoticeChangedCarrier()
+    {
+        var carrier = bytes.Carrier;
+        if (carrier != _carrier)
+        {
+            Follow(carrier);
+            if (carrier is not null)
+            {
+                OnHeard();
+
+                // The answer has an acknowledgement, which shows that the new carrier delivers.
+                sender.SendPing();
+            }
         }
 
-        if (TcpProgress.Of(socket).IsRetrying && _source.FindOther(_carrier.LocalEndPoint.Address, _carrier.RemoteEndPoint) is not null)
+        if (carrier is null && bytes.CanContinue)
         {
-            Watch.TryStall();
+            watch!.TryStall();
         }
     }
 
     // A process that was paused hasn't asked the peer for a sign of life in the meantime. It gets a quarter of the timeout for that.
     private void ExcusePause()
     {
-        var now = _time.GetTimestamp();
+        var now = time.GetTimestamp();
         var quarter = _idleTimeout / 4;
-        if (Watch is { ToleratesSilence: false } && _time.GetElapsedTime(_lastLook, now) > 2 * quarter)
+        if (watch is { ToleratesSilence: false } && time.GetElapsedTime(_lastLook, now) > 2 * quarter)
         {
-            var excused = now - (long)((_idleTimeout - quarter).TotalSeconds * _time.TimestampFrequency);
+            var excused = now - (long)((_idleTimeout - quarter).TotalSeconds * time.TimestampFrequency);
             Volatile.Write(ref _lastHeard, Math.Max(Volatile.Read(ref _lastHeard), excused));
         }
 
@@ -222,10 +228,10 @@ internal sealed class TcpLiveness : IDisposable
         _timer!.Set(wait);
     }
 
-    private TimeSpan PingDueIn() => Left(_options.GetKeepAliveInterval(_idleTimeout), Math.Max(Volatile.Read(ref _lastHeard), _lastPing));
+    private TimeSpan PingDueIn() => Left(options.GetKeepAliveInterval(_idleTimeout), Math.Max(Volatile.Read(ref _lastHeard), _lastPing));
 
     private TimeSpan Left(TimeSpan interval, long since) =>
-        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : interval - _time.GetElapsedTime(since);
+        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : interval - time.GetElapsedTime(since);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

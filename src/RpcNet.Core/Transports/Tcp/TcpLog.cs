@@ -26,4 +26,7 @@ internal static partial class TcpLog
 
     [LoggerMessage(1306, LogLevel.Debug, "{RemoteEndPoint} didn't close its side of a connection that has ended")]
     public static partial void PeerKeptOpen(ILogger logger, EndPoint remoteEndPoint);
+
+    [LoggerMessage(1307, LogLevel.Information, "The connection to {RemoteEndPoint} was broken or silent, and continues on a new socket")]
+    public static partial void Continued(ILogger logger, EndPoint remoteEndPoint);
 }

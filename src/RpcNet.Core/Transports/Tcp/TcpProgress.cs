@@ -11,18 +11,24 @@ internal readonly record struct TcpProgress(bool IsWaiting, ulong AcknowledgedBy
 {
     // TCP_INFO and offsets in struct tcp_info (linux/tcp.h).
     private const int TcpInfo = 11;
+    private const int StateAt = 0;
     private const int RetransmissionsAt = 2;
-    private const int ProbesAt = 3;
     private const int UnacknowledgedAt = 24;
     private const int AcknowledgedBytesAt = 120;
     private const int RepeatedBytesAt = 208;
     private const int SendWindowAt = 228;
 
+    // TCP_CLOSE. After the peer's orderly close, the state would be TCP_CLOSE_WAIT.
+    private const int ClosedState = 7;
+
     /// <summary>Linux waits at least this long before a timeout (TCP_RTO_MIN).</summary>
     public static TimeSpan ShortestRetransmission { get; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Whether the kernel has tried again in vain. It counts probes instead if its own machine drops the data.</summary>
-    public bool IsRetrying { get; private init; }
+    /// <summary>Nothing is acknowledged, however often it's sent.</summary>
+    public static TcpProgress CutOff { get; } = new(IsWaiting: true, AcknowledgedBytes: 0, Retransmissions: byte.MaxValue);
+
+    /// <summary>Whether the connection was reset. If a write has got that error, a read only gets the end of the stream.</summary>
+    public bool IsReset { get; private init; }
 
     /// <summary>Returns the default on other systems than Linux, and for a socket that is closed.</summary>
     public static TcpProgress Of(Socket socket)
@@ -41,7 +47,7 @@ internal readonly record struct TcpProgress(bool IsWaiting, ulong AcknowledgedBy
             var repeated = length < RepeatedBytesAt + sizeof(ulong) ? 0 : BitConverter.ToUInt64(info[RepeatedBytesAt..]);
             return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytesAt..]), info[RetransmissionsAt], repeated)
             {
-                IsRetrying = info[RetransmissionsAt] > 0 || info[ProbesAt] > 0,
+                IsReset = info[StateAt] == ClosedState,
             };
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

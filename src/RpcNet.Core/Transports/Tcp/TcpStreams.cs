@@ -10,7 +10,7 @@ namespace RpcNet.Transports.Tcp;
 internal sealed class TcpStreams
 {
     private readonly StreamContext _context;
-    private readonly StreamTable<TcpStream> _table;
+    private readonly StreamTable _table;
     private readonly Task<TransportException> _closed;
 
     // The peer's limits on streams bound the queue.
@@ -25,7 +25,7 @@ internal sealed class TcpStreams
         _context = context;
         _closed = closed;
         _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
-        _table = new StreamTable<TcpStream>(context.Gate, isClient, Create);
+        _table = new StreamTable(context.Gate, isClient, Create);
         _table.AddCredit(TransportStreamDirection.Bidirectional, peer.BidirectionalStreams);
         _table.AddCredit(TransportStreamDirection.Unidirectional, peer.UnidirectionalStreams);
     }
@@ -33,8 +33,7 @@ internal sealed class TcpStreams
     public async ValueTask<ITransportStream> OpenAsync(TransportStreamDirection direction, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        PendingOpen opening;
-        LinkedListNode<IWaiter<TcpStream>> place;
+        LinkedListNode<TaskCompletionSource<TcpStream>> place;
         lock (_context.Gate)
         {
             if (_table.TryOpen(direction) is { } stream)
@@ -42,13 +41,12 @@ internal sealed class TcpStreams
                 return stream;
             }
 
-            opening = new PendingOpen();
-            place = _table.WaitToOpen(direction, opening);
+            place = _table.WaitToOpen(direction);
         }
 
         await using (_table.CancelWith(place, cancellationToken).ConfigureAwait(false))
         {
-            return await opening.Task.ConfigureAwait(false);
+            return await place.Value.Task.ConfigureAwait(false);
         }
     }
 
@@ -130,7 +128,4 @@ internal sealed class TcpStreams
 
     private TcpStream Create(long id, TransportStreamDirection direction, bool isLocal) =>
         new(new StreamControl(id, direction, isLocal, _context, this));
-
-    private sealed class PendingOpen()
-        : TaskCompletionSource<TcpStream>(TaskCreationOptions.RunContinuationsAsynchronously), IWaiter<TcpStream>;
 }

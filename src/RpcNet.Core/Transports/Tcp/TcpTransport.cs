@@ -13,8 +13,8 @@ namespace RpcNet.Transports;
 /// library.
 /// </summary>
 /// <remarks>
-/// It can only talk to itself, not to QUIC engines. A lost packet delays all streams of a connection, and a connection doesn't survive a
-/// change of its addresses. The other guarantees of <see cref="ITransport"/> are the same as with QUIC.
+/// It can only talk to itself, not to QUIC engines. A lost packet delays all streams of a connection. A connection for calls continues on
+/// a new socket after a reset or a change of the client's address. The other guarantees of <see cref="ITransport"/> are the same as with QUIC.
 /// </remarks>
 public sealed class TcpTransport : ITransport
 {
@@ -31,6 +31,7 @@ public sealed class TcpTransport : ITransport
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly RecentFailures _stalls;
+    private readonly TcpConnections _connections;
     private readonly ClientLimit _carriedHandshakes = new(TcpTransportListener.MaxHandshakes);
     private readonly LogLimiter _refusals;
 
@@ -42,6 +43,7 @@ public sealed class TcpTransport : ITransport
         _logger = SafeLogger.Create<TcpTransport>(loggers);
         _time = time ?? TimeProvider.System;
         _stalls = new RecentFailures(_time, s_stallMemory);
+        _connections = new TcpConnections(_logger, _time);
         _refusals = LogLimiter.ForCalls(_time);
     }
 
@@ -93,32 +95,24 @@ public sealed class TcpTransport : ITransport
     }
 
     /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options need a TargetHost or an IP address.</summary>
+    /// <param name="open">Opens the carrier.</param>
+    /// <param name="options">The connection's options.</param>
+    /// <param name="cancellationToken">Cancels connecting.</param>
+    /// <param name="reopen">Opens a further carrier to the same address; null if the connection ends with its first one.</param>
     internal async ValueTask<ITransportConnection> ConnectAsync(
-        Func<CancellationToken, Task<Carrier>> open, TransportConnectOptions options, CancellationToken cancellationToken)
+        Func<CancellationToken, Task<Carrier>> open,
+        TransportConnectOptions options,
+        CancellationToken cancellationToken,
+        Func<CancellationToken, Task<Carrier>>? reopen = null)
     {
         options.Validate();
         ThrowIfUnsupported();
         var targetHost = ServerNames.ToAscii(options.Tls.TargetHost ?? ((IPEndPoint)options.EndPoint).Address.ToString());
-        var check = CreateCheck(options.EndPoint);
-        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        try
-        {
-            var carrier = await open(limit.Token).ConfigureAwait(false);
-            check = CreateCheck(carrier.RemoteEndPoint);
-            return await Handshake.RunAsync(
-                carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (NeedsDescription(e))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw Describe(e, options.EndPoint, check);
-        }
-
-        PeerCertificateCheck CreateCheck(EndPoint peer) => new(options.Tls.ValidateServer, targetHost, peer, acceptAbsent: false);
+        return await ConnectAsync(open, reopen, options, targetHost, options.EndPoint, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Does a server's handshake over a carrier. If that fails, it logs the reason and returns null.</summary>
+    /// <summary>Does a server's handshake over a carrier, and returns the new connection.</summary>
+    /// <returns>Null when the carrier has ended: it has failed, which is logged, or it has served an earlier connection.</returns>
     internal async Task<ITransportConnection?> AcceptAsync(
         Carrier carrier, TransportListenerOptions options, CancellationToken cancellationToken)
     {
@@ -133,7 +127,11 @@ public sealed class TcpTransport : ITransport
         {
             using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-            return await Handshake.RunAsync(carrier, () => Handshake.AcceptAsync(carrier, options), limit.Token).ConfigureAwait(false);
+            var secure = await Handshake.RunAsync(carrier, () => Handshake.AcceptAsync(carrier, options), limit.Token).ConfigureAwait(false);
+            if (await _connections.AcceptAsync(secure, options, limit.Token).ConfigureAwait(false) is { } connection)
+            {
+                return connection;
+            }
         }
         catch (Exception e)
         {
@@ -144,17 +142,70 @@ public sealed class TcpTransport : ITransport
         {
             _carriedHandshakes.Leave(client.Address);
         }
+
+        await carrier.Disposed.ConfigureAwait(false);
+        return null;
     }
 
     private async ValueTask<ITransportConnection> ConnectAsync(
         TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
-        var targetHost = options.Tls.TargetHost ?? host;
-        var check = new PeerCertificateCheck(options.Tls.ValidateServer, targetHost, target, acceptAbsent: false);
-        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         using var late = new CancellationTokenSource(options.AnswerTimeout, _time);
+        var targetHost = options.Tls.TargetHost ?? host;
+        var connection = await ConnectAsync(OpenAsync, Reopen, options, targetHost, target, cancellationToken).ConfigureAwait(false);
+        connection.ReportStallsTo(_stalls);
+        return connection;
+
+        Task<Carrier> Reopen(CancellationToken token) => OpenSocketAsync(target, token);
+
+        async Task<Carrier> OpenAsync(CancellationToken token)
+        {
+            var carrier = await OpenSocketAsync(target, token).ConfigureAwait(false);
+            options.OnAnswered?.Invoke();
+
+            // Certificates can already need large packets.
+            late.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
+            return carrier;
+        }
+    }
+
+    private async Task<TcpConnection> ConnectAsync(
+        Func<CancellationToken, Task<Carrier>> open,
+        Func<CancellationToken, Task<Carrier>>? reopen,
+        TransportConnectOptions options,
+        string targetHost,
+        EndPoint server,
+        CancellationToken cancellationToken)
+    {
+        var check = CreateCheck(server);
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        try
+        {
+            var secure = await SecureAsync(open, limit.Token).ConfigureAwait(false);
+            return await _connections.ConnectAsync(secure, options, reopen is null ? null : token => SecureAsync(reopen, token), limit.Token)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (NeedsDescription(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Describe(e, server, check);
+        }
+
+        PeerCertificateCheck CreateCheck(EndPoint peer) => new(options.Tls.ValidateServer, targetHost, peer, acceptAbsent: false);
+
+        async Task<SecureCarrier> SecureAsync(Func<CancellationToken, Task<Carrier>> dial, CancellationToken token)
+        {
+            var carrier = await dial(token).ConfigureAwait(false);
+            var own = check = CreateCheck(carrier.RemoteEndPoint);
+            return await Handshake.RunAsync(carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, own), token)
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Carrier> OpenSocketAsync(IPEndPoint target, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
             Sockets.Prepare(socket);
@@ -163,26 +214,12 @@ public sealed class TcpTransport : ITransport
                 Sockets.UseSmallPackets(socket);
             }
 
-            await socket.ConnectAsync(target, limit.Token).ConfigureAwait(false);
-            options.OnAnswered?.Invoke();
-
-            // Certificates can already need large packets.
-            using var noting = late.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
-            var carrier = new SocketCarrier(socket);
-            var connection = await Handshake.RunAsync(
-                carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
-            connection.ReportStallsTo(_stalls);
-            return connection;
+            await socket.ConnectAsync(target, cancellationToken).ConfigureAwait(false);
+            return new SocketCarrier(socket);
         }
-        catch (Exception e)
+        catch
         {
             socket.Dispose();
-            cancellationToken.ThrowIfCancellationRequested();
-            if (NeedsDescription(e))
-            {
-                throw Describe(e, target, check);
-            }
-
             throw;
         }
     }

@@ -18,6 +18,7 @@ internal sealed class TcpTransportListener : ITransportListener
     private readonly Socket _socket;
     private readonly TransportListenerOptions _options;
     private readonly TcpHandshake _handshake;
+    private readonly TcpConnections _connections;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly LogLimiter _refusals;
@@ -42,6 +43,7 @@ internal sealed class TcpTransportListener : ITransportListener
         _socket = socket;
         _options = options;
         _handshake = new TcpHandshake(policy, logger, time);
+        _connections = new TcpConnections(logger, time);
         _turns = new HandshakeTurns(time);
         _logger = logger;
         _time = time;
@@ -156,18 +158,19 @@ internal sealed class TcpTransportListener : ITransportListener
         timeout.CancelAfter(Timeout.InfiniteTimeSpan);
         var carrier = new SocketCarrier(socket);
         var turn = await _turns.WaitAsync(socket, _stop.Token).ConfigureAwait(false);
-        TcpConnection connection;
+        SecureCarrier secure;
         try
         {
             timeout.CancelAfter(_options.HandshakeTimeout);
-            connection = await _handshake.RunAsync(carrier, Begin, limit.Token).ConfigureAwait(false);
+            secure = await _handshake.RunAsync(carrier, Begin, limit.Token).ConfigureAwait(false);
         }
         finally
         {
             turn.End();
         }
 
-        if (!_ready.Writer.TryWrite(connection))
+        var connection = await _connections.AcceptAsync(secure, _options, limit.Token).ConfigureAwait(false);
+        if (connection is not null && !_ready.Writer.TryWrite(connection))
         {
             if (!_stop.IsCancellationRequested)
             {
@@ -177,7 +180,7 @@ internal sealed class TcpTransportListener : ITransportListener
             await connection.RefuseAsync().ConfigureAwait(false);
         }
 
-        Task<TcpConnection> Begin()
+        Task<SecureCarrier> Begin()
         {
             var accepting = _handshake.AcceptAsync(carrier, _options, turn);
             turn.End();

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Authentication;
 
 namespace RpcNet.Transports;
@@ -13,7 +14,7 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
 
     public bool MayNeedHttp2 => status == 400 || cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
 
-    /// <summary>It has no inner exception, because .NET's messages can contain the proxy's password.</summary>
+    /// <summary>Only a socket's error is kept as the inner exception, because .NET's other messages can contain the proxy's password.</summary>
     public TransportException ToException() => cause switch
     {
         HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } refusal } => Create(
@@ -44,12 +45,13 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
     public static Uri? FindProxy(Uri url) => HttpClient.DefaultProxy.IsBypassed(url) ? null : HttpClient.DefaultProxy.GetProxy(url);
 
     /// <summary>Creates an error that names the proxy, if there is one.</summary>
-    public static TransportException Create(Uri url, TransportError error, string reason)
+    public static TransportException Create(Uri url, TransportError error, string reason, SocketException? cause = null, int status = 0)
     {
         var proxy = FindProxy(url);
         var way = proxy is null ? "" : $" (through the proxy {proxy.Host}:{proxy.Port})";
-        return new(error, $"{RpcText.ToPrintable(reason).TrimEnd('.')}{way}.");
+        return new(error, $"{RpcText.ToPrintable(reason).TrimEnd('.')}{way}.", innerException: cause) { HttpStatus = status };
     }
 
-    private TransportException Create(TransportError error, string reason) => Create(url, error, reason);
+    private TransportException Create(TransportError error, string reason) =>
+        Create(url, error, reason, cause.GetBaseException() as SocketException, status);
 }

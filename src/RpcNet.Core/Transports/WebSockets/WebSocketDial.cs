@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports;
 
@@ -22,11 +23,7 @@ internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOp
 
     public async Task<ITransportConnection> ConnectAsync(CancellationToken cancellationToken)
     {
-        KeyValuePair<string, string>[] headers = [];
-        if (server.Headers is { } source)
-        {
-            headers = await source.GetAsync(server.Url, options.HandshakeTimeout, Time, cancellationToken).ConfigureAwait(false);
-        }
+        var headers = await GetHeadersAsync(cancellationToken).ConfigureAwait(false);
 
         // A proxy resolves the URL's host by itself.
         var proxy = UpgradeFailure.FindProxy(server.Url);
@@ -68,6 +65,10 @@ internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOp
         }
     }
 
+    private async Task<KeyValuePair<string, string>[]> GetHeadersAsync(CancellationToken cancellationToken) => server.Headers is { } source
+        ? await source.GetAsync(server.Url, options.HandshakeTimeout, Time, cancellationToken).ConfigureAwait(false)
+        : [];
+
     private async Task<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken)
     {
         var longest = ConnectLimit.Extend(options.HandshakeTimeout, LookupFactor);
@@ -94,12 +95,21 @@ internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOp
         var carrier = await request.SendAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await server.Engine.ConnectAsync(_ => Task.FromResult(carrier), options, cancellationToken).ConfigureAwait(false);
+            return await server.Engine.ConnectAsync(_ => Task.FromResult(carrier), options, cancellationToken, ReopenAsync)
+                .ConfigureAwait(false);
         }
         catch
         {
             carrier.Dispose();
             throw;
+        }
+
+        // A token in the first headers may have expired.
+        async Task<Carrier> ReopenAsync(CancellationToken token)
+        {
+            var fresh = await GetHeadersAsync(token).ConfigureAwait(false);
+            return await new UpgradeRequest(server.Url, fresh, options.HandshakeTimeout, Time) { Choice = choice }.SendAsync(token)
+                .ConfigureAwait(false);
         }
     }
 }
