@@ -127,6 +127,14 @@ internal static class Faults
 
     public static bool IsUnreachable(RpcFaultException fault) => fault.Origin == FaultOrigin.Connecting;
 
+    /// <summary>
+    /// Whether a server that shuts down has turned away a call or its connection. At a WebSocket's URL, it answers with 503.
+    /// </summary>
+    public static bool IsTurnedAway(RpcFaultException fault) =>
+        fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false }
+        && (fault.Message.Contains(ShuttingDown, StringComparison.OrdinalIgnoreCase)
+            || (IsUnreachable(fault) && fault.Message.Contains("answered with status 503", StringComparison.Ordinal)));
+
     /// <summary>Whether connecting has failed without a word from the server's machine, as it does in an outage.</summary>
     public static bool IsUnanswered(Exception? error) => error switch
     {

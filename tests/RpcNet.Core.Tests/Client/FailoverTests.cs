@@ -1,6 +1,7 @@
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
+using RpcNet.Server.Internal;
 using RpcNet.Transports;
 using static RpcNet.RpcStatusCode;
 
@@ -14,11 +15,13 @@ public sealed class FailoverTests
     private static readonly RpcFaultException FullBudget = NoMemory.Restate(Faults.FullBudget, mayHaveExecuted: false);
     private static readonly RpcFaultException NoSlot = new(ResourceExhausted, "Wait.") { MayHaveExecuted = false, SlotTicket = -1 };
     private static readonly RpcFaultException Lost = Faults.Unavailable("Lost.", mayHaveExecuted: true);
+    private static readonly RpcFaultException Stopping = ServerGate.CreateClosedFault(Faults.ShuttingDown);
+    private static readonly RpcFaultException GoneAway = Faults.Unavailable(Faults.ShuttingDown, mayHaveExecuted: false);
 
     /// <summary>By the start of their row: first servers with which it happens.</summary>
     private static readonly Dictionary<string, ScriptedServer[]> Events = new()
     {
-        ["The server can't be reached"] = [Until(double.MaxValue, Link.Down), Failing(Fault(Unavailable))],
+        ["The server can't be reached"] = [Until(double.MaxValue, Link.Down), Failing(Fault(Unavailable)), Failing(Stopping)],
         ["Connecting takes longer"] = [Until(251, Link.Connecting), Until(1, Link.Silent)],
         ["The server doesn't know the method"] = [Failing(Fault(Unimplemented))],
         ["The server's [slots]"] = [Failing(NoSlot)],
@@ -84,6 +87,13 @@ public sealed class FailoverTests
             (new() { HasJustWorked = true, OtherAnswerAt = 10 }, "Unavailable", 2010, 2060),
             (new(Failing(Fault(Unavailable))) { HasJustWorked = true, OtherAnswerAt = 10 }, "Unavailable", 50, 55),
             (new(Until(10, Link.Down)), "Unavailable", 0, 0),
+            (new(Failing(Stopping, until: 1900)), "a", 1900, 1952),
+            (new(Failing(GoneAway, until: 1900)), "a", 1900, 1952),
+            (new(Failing(Stopping)), "Unavailable", 2000, 2052),
+            (new(Failing(Stopping)) { Timeout = TimeSpan.FromSeconds(1) }, "Unavailable", 500, 552),
+            (Redialing(GoneAway, Link.Connecting, until: 3000), "a", 3000, 3601),
+            (Redialing(Stopping, Link.Down, until: 1900), "a", 1900, 1952),
+            (Redialing(GoneAway, Link.Down, until: double.MaxValue), "Unavailable", 2000, 2052),
         ],
         ["has [`WaitForReady`]"] =
         [
@@ -286,6 +296,12 @@ public sealed class FailoverTests
         new("a") { Answer = time => time < until ? fault : null };
 
     private static ScriptedServer Until(double end, Link link) => new("a") { Connection = time => time < end ? link : Link.Connected };
+
+    private static ScriptedCall Redialing(RpcFaultException first, Link link, double until) => new(new ScriptedServer("a")
+    {
+        Connection = time => time > 0 && time < until ? link : Link.Connected,
+        Answer = time => time > 0 ? null : first,
+    });
 
     private static ScriptedCall Reconnecting(double backAt, TransportError error) => new(new ScriptedServer("a")
     {

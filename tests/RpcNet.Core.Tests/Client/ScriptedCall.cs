@@ -102,6 +102,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public TimeSpan? LastCrash { get; init; }
 
+    public TimeSpan? FailingSince(RpcEndpoint server) => null;
+
     public bool MayBeCutOff { get; init; }
 
     public bool IsSteady(RpcEndpoint server) => IsConnected(server);

@@ -37,6 +37,9 @@ internal sealed class TapTransport(ITransport inner) : ITransport
         return [.. streams.SelectMany(s => s.Frames(sent))];
     }
 
+    public ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken = default) =>
+        inner.ResolveAsync(name, cancellationToken);
+
     public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken = default) =>
         inner.ListenAsync(options, cancellationToken);
 

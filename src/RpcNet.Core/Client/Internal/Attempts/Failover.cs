@@ -59,6 +59,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>When the call's own connection was lost. The target may no longer list that server.</summary>
     private TimeSpan? _lostAt;
 
+    /// <summary>Until when a call that a stopping server has turned away dials for another replica at that address.</summary>
+    private TimeSpan? _redialUntil;
+
     /// <summary>Whether both runs of a hedged call are under way.</summary>
     private bool _hasTwoRuns;
 
@@ -91,7 +94,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
     /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
-    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff || _restartUntil is not null);
+    public bool IsUrgent =>
+        _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff || (_restartUntil ?? _redialUntil) is not null);
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
@@ -200,8 +204,19 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             _attempts++;
         }
 
+        // A member's address leads to that member alone, and the callers of RpcNet's own methods ask again themselves.
+        var mayFindReplica = Faults.IsTurnedAway(fault) && attempt.Server.Resolved.Expected is null
+            && !BuiltInServices.Contains(call.Method);
+        if (mayFindReplica)
+        {
+            // The time counts for all calls together, so that they fail at once if the address has no other replica.
+            var left = (servers.FailingSince(attempt.Server) ?? now.Time) + Outage.Gap - now.Time;
+            _redialUntil ??= now.Time + AtMostHalfOfTheRest(left, now);
+        }
+
         _visits[attempt.Server] = decision.Action switch
         {
+            RetryAction.Reconnect when mayFindReplica => new Visit(Standing.Lost),
             RetryAction.Reconnect => new Visit(Standing.Lost) { ReconnectUntil = now.Time + patience },
             RetryAction.Wait => new Visit(Standing.Busy) { Pause = decision.Pause },
             _ when fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => new Visit(Standing.Unavailable),
@@ -230,6 +245,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         _unfit.Clear();
         _returns = 0;
         _restartUntil = null;
+        _redialUntil = null;
         _isWaiting = false;
         return Slots.Enter(server, ticket, sent);
     }
@@ -409,7 +425,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
-        var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
+        var awaitsReplacement = (IsInOutage && _attempts == 0 && !isShortOfTime) || now.Time < _redialUntil;
         var awaitsRestart = now.Time < _restartUntil;
         var waits = isOutage && (call.WaitsForReady || awaitsReplacement || awaitsRestart || servers.MayBeCutOff);
         if (waits)

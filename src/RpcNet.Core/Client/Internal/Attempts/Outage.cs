@@ -9,7 +9,7 @@ internal sealed class Outage(TimeProvider time)
     private const long NeverWorked = long.MinValue;
     private const long Works = long.MaxValue;
 
-    private static readonly TimeSpan Gap = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Gap = TimeSpan.FromSeconds(2);
 
     private long _since = NeverWorked;
     private int _number;

@@ -93,6 +93,8 @@ internal sealed class ServerPicker(
 
     public bool IsConnected(RpcEndpoint server) => subchannels.IsConnected(server);
 
+    public TimeSpan? FailingSince(RpcEndpoint server) => subchannels.Find(server)?.FailingSince;
+
     public bool Lacks(RpcEndpoint server, RpcMethod method) => unimplemented.Of(method).Contains(server);
 
     public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method) =>

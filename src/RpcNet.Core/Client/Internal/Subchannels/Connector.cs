@@ -60,6 +60,9 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.CrashedAt"/>
     public TimeSpan? CrashedAt { get; private set; }
 
+    /// <inheritdoc cref="ISubchannel.FailingSince"/>
+    public TimeSpan? FailingSince { get; private set; }
+
     /// <summary>Whether even an urgent call would get the last failure instead of a new attempt to connect.</summary>
     public bool IsBackingOff =>
         _lastFailure is not null && time.GetTimestamp() < _retryAt && time.GetElapsedTime(_attemptedAt) < UrgentBackOff;
@@ -317,6 +320,7 @@ internal sealed partial class Connector(
                 _readySince = time.GetTimestamp();
                 _connecting = null;
                 _lastFailure = null;
+                FailingSince = null;
                 changes.Add(RpcChannelState.Ready, null);
             }
 
@@ -334,6 +338,7 @@ internal sealed partial class Connector(
                 // A starting server may be ready at any moment, so the backoff doesn't grow. The timeout already spaces the attempts.
                 _failures = e is TransportException { Error: TransportError.HandshakeTimeout } && Dials.LastWasAccepted ? 0 : _failures;
                 _connecting = null;
+                FailingSince ??= time.GetElapsedTime(0);
                 Postpone(failure);
                 changes.Add(RpcChannelState.TransientFailure, failure.Message);
             }

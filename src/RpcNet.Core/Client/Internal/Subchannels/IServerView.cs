@@ -21,6 +21,9 @@ internal interface IServerView
 
     bool IsConnected(RpcEndpoint server);
 
+    /// <inheritdoc cref="ISubchannel.FailingSince"/>
+    TimeSpan? FailingSince(RpcEndpoint server);
+
     /// <summary>See <see cref="ISubchannel.IsSteady"/>. If there's no connection, one is started for the next time.</summary>
     bool IsSteady(RpcEndpoint server);
 

@@ -27,6 +27,9 @@ internal interface ISubchannel
     /// <summary>When a connection last ended without a notice or a silence before; null for never.</summary>
     TimeSpan? CrashedAt => null;
 
+    /// <summary>Since when every try to connect has failed; null if the last one has succeeded.</summary>
+    TimeSpan? FailingSince => null;
+
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 

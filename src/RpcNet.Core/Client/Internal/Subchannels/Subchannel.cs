@@ -61,6 +61,8 @@ internal sealed class Subchannel : ISubchannel
 
     public TimeSpan? CrashedAt => _connectors.Max(static c => c.CrashedAt);
 
+    public TimeSpan? FailingSince => _connectors.Max(static c => c.FailingSince);
+
     public bool IsBackingOff => Array.Exists(_connectors, static c => c.IsBackingOff);
 
     public bool IsUnanswered => Array.Exists(_connectors, static c => c.IsUnanswered) && !IsKnownDown;
