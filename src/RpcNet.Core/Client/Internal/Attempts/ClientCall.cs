@@ -105,7 +105,7 @@ internal class ClientCall : ICallOwner
         : !HasOneServer && _invoker?.Channel.Selector.Endpoints.Length > 1 ? ConnectionWait.None
         : ConnectionWait.Once;
 
-    public bool SurvivesRefusal => _invoker?.OnlyServer is null && (!HasOneServer || WaitsForReady);
+    public bool SurvivesRefusal => _invoker?.OnlyServer is null;
 
     public bool IsOrphaned => _invoker is { Channel.IsClosed: true };
 
