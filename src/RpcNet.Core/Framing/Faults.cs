@@ -133,7 +133,7 @@ internal static class Faults
     public static bool IsTurnedAway(RpcFaultException fault) =>
         fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false }
         && (fault.Message.Contains(ShuttingDown, StringComparison.OrdinalIgnoreCase)
-            || (IsUnreachable(fault) && fault.Message.Contains("answered with status 503", StringComparison.Ordinal)));
+            || fault.InnerException is TransportException { HttpStatus: 503 });
 
     /// <summary>Whether connecting has failed without a word from the server's machine, as it does in an outage.</summary>
     public static bool IsUnanswered(Exception? error) => error switch
