@@ -37,7 +37,7 @@ internal sealed class InMemoryPipe
     public bool HasUnreadData => _arrived.Count > 0;
 
     /// <summary>Whether the reader is there, and nothing is held or delayed.</summary>
-    public bool IsClear => !_isReadingClosed && _underWay.Count == 0 && !_link.IsCut;
+    public bool IsClear => !_isReadingClosed && _counted == 0 && !_link.IsCut;
 
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {

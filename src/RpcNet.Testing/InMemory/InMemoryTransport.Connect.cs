@@ -72,10 +72,7 @@ public sealed partial class InMemoryTransport
     private async Task<SecureCarrier> HandshakeAsync(
         TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
-        var listener = Network.FindListener(target) ?? throw new TransportException(
-            TransportError.ConnectionRefused,
-            $"Nothing is listening at {target}.",
-            innerException: new SocketException((int)SocketError.ConnectionRefused));
+        var listener = Network.FindListener(target) ?? throw Refuse(target);
         var outbound = Network.GetLink(this, listener.Transport);
         var inbound = Network.GetLink(listener.Transport, this);
         var local = LocalEndPointTowards(target.Address);
@@ -115,17 +112,25 @@ public sealed partial class InMemoryTransport
             Intermediates = [.. peer?.Intermediates.Select(static certificate => certificate.RawData) ?? []],
         };
 
-    /// <summary>
-    /// Delays one flight of a handshake. If the process at either end was killed meanwhile, the handshake waits for its timeout.
-    /// </summary>
+    /// <summary>Delays one flight of a handshake. The process at either end may be killed meanwhile.</summary>
     private async ValueTask DelayFlightAsync(Link link, InMemoryListener listener, CancellationToken cancellationToken)
     {
         await link.DelayFlightAsync(cancellationToken).ConfigureAwait(false);
-        if (IsHalted || listener.Transport.IsHalted)
+        if (IsHalted)
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancellationToken).ConfigureAwait(false);
         }
+
+        if (listener.Transport.IsHalted)
+        {
+            throw Refuse(listener.LocalEndPoint);
+        }
     }
+
+    private static TransportException Refuse(IPEndPoint target) => new(
+        TransportError.ConnectionRefused,
+        $"Nothing is listening at {target}.",
+        innerException: new SocketException((int)SocketError.ConnectionRefused));
 
     private static SslApplicationProtocol ChooseProtocol(
         TransportListenerOptions listener, TransportConnectOptions client, IPEndPoint target)

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -20,18 +21,26 @@ internal sealed class Redial(
     TimeProvider time)
 {
     /// <summary>Tries once, and returns whether it was refused. It doesn't throw.</summary>
-    /// <param name="isNeeded">Whether the old carrier is still silent or broken.</param>
+    /// <param name="server">Silent while a new carrier is needed.</param>
     /// <param name="tryContinue">Takes the new carrier, and the number of bytes that the server has received.</param>
     /// <param name="stop">Ends the try.</param>
-    public async Task<bool> RunAsync(Func<bool> isNeeded, Func<SecureCarrier, long?, bool> tryContinue, CancellationToken stop)
+    public async Task<bool> RunAsync(PeerStatus server, Func<SecureCarrier, long?, bool> tryContinue, CancellationToken stop)
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, timer.Token);
         SecureCarrier? carrier = null;
         try
         {
-            carrier = await open(limit.Token).ConfigureAwait(false);
-            if (isNeeded() && tryContinue(carrier, await AskAsync(carrier, limit.Token).ConfigureAwait(false)))
+            // A server that wakes from a pause must not have to shake hands with all its clients.
+            var opening = open(limit.Token);
+            var heard = server.WhenHeardAsync(limit.Token);
+            if (await Task.WhenAny(opening, heard).ConfigureAwait(false) == heard)
+            {
+                await limit.CancelAsync().ConfigureAwait(false);
+            }
+
+            carrier = await opening.ConfigureAwait(false);
+            if (!heard.IsCompleted && tryContinue(carrier, await AskAsync(carrier, limit.Token).ConfigureAwait(false)))
             {
                 carrier = null;
                 TcpLog.Continued(logger, first.Carrier.RemoteEndPoint);
@@ -47,6 +56,7 @@ internal sealed class Redial(
         finally
         {
             carrier?.Reset();
+            await limit.CancelAsync().ConfigureAwait(false);
         }
     }
 

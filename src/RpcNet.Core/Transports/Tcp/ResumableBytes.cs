@@ -123,7 +123,7 @@ internal sealed class ResumableBytes(
     }
 
     /// <summary>Dials or gives up if that is due. Returns the time until the next check.</summary>
-    /// <param name="silence">How long the peer has been silent; null unless a keep-alive is overdue.</param>
+    /// <param name="silence">The time since the peer was heard; null if it doesn't count as silent.</param>
     public TimeSpan Check(TimeSpan? silence)
     {
         lock (_gate)
@@ -299,15 +299,13 @@ internal sealed class ResumableBytes(
 
     private async Task DialAsync()
     {
-        var isRefused = await redial!.RunAsync(IsCarrierNeeded, TryContinue, _stop.Token).ConfigureAwait(false);
+        var isRefused = await redial!.RunAsync(watch!.Status, TryContinue, _stop.Token).ConfigureAwait(false);
         lock (_gate)
         {
             _resumption.OnDialEnded(isRefused);
         }
 
         changed();
-
-        bool IsCarrierNeeded() => _reading is null || watch!.Status.State != PeerState.Alive;
     }
 
     private async Task JoinAsync(SecureCarrier carrier, long received, long? receivedByPeer)

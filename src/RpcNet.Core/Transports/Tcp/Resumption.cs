@@ -60,7 +60,7 @@ internal sealed class Resumption(bool isClient, TimeSpan idleTimeout)
 
     /// <summary>Returns the next step, and the time until the next check if nothing happens.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="silence">How long the peer has been silent; null unless a keep-alive is overdue.</param>
+    /// <param name="silence">The time since the peer was heard; null if it doesn't count as silent.</param>
     public (ResumptionStep Step, TimeSpan Next) Check(TimeSpan now, TimeSpan? silence)
     {
         var next = TimeSpan.MaxValue;

@@ -101,8 +101,9 @@ internal sealed class TcpLiveness(
             return watch!.DescribeLoss(peer);
         }
 
-        nextCheck = Min(nextCheck, bytes.Check(watch?.Status.State > PeerState.Alive ? silence : null));
-        HurryRetransmissions(watch?.IsSilent == true);
+        var isSilent = watch?.IsSilent == true;
+        HurryRetransmissions(isSilent);
+        nextCheck = Min(nextCheck, bytes.Check(isSilent ? silence : null));
         if (PingDueIn() <= TimeSpan.Zero)
         {
             _lastPing = time.GetTimestamp();
@@ -119,11 +120,9 @@ internal sealed class TcpLiveness(
 
     public void OnEnded(TransportException why)
     {
-        // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
-        var silence = time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if (why.Error != TransportError.Disposed && _carrier is not null && silence >= watch?.OverdueAfter)
+        if (why.Error != TransportError.Disposed)
         {
-            _stalls?.Add(peer, why.Error);
+            NoteSilentEnd();
         }
 
         HurryRetransmissions(isHurried: false);
@@ -169,6 +168,15 @@ internal sealed class TcpLiveness(
         }
     }
 
+    // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
+    private void NoteSilentEnd()
+    {
+        if (_carrier is not null && time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= watch?.OverdueAfter)
+        {
+            _stalls?.Add(peer, TransportError.ConnectionIdle);
+        }
+    }
+
     private void Follow(Carrier? carrier)
     {
         _carrier = carrier;
@@ -186,6 +194,7 @@ internal sealed class TcpLiveness(
         var carrier = bytes.Carrier;
         if (carrier != _carrier)
         {
+            NoteSilentEnd();
             Follow(carrier);
             if (carrier is not null)
             {
