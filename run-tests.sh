@@ -84,8 +84,10 @@ if ((setup)); then
     wanted RpcNet.Samples.Tests; then
     prepare stores "the tests with PostgreSQL or Kubernetes"
   fi
+  if wanted RpcNet.AspNetCore.Tests || wanted RpcNet.Deployment.Tests; then
+    prepare proxies "the tests with nginx, tinyproxy and HAProxy"
+  fi
   if wanted RpcNet.AspNetCore.Tests; then
-    prepare proxies "the tests with nginx and tinyproxy"
     prepare clients "the tests with gRPC and HTTP clients of other languages"
   fi
   prepare lint "the check of new shell scripts"
