@@ -35,6 +35,7 @@ internal sealed class HostNetwork : IAsyncDisposable
     private readonly IpVersions _versions;
     private readonly Dictionary<string, NetworkHost> _hosts = new(StringComparer.Ordinal);
     private int _cables;
+    private int _firewalls;
     private int? _pathMtu;
 
     private HostNetwork(string prefix, IpVersions versions, NetworkNamespace router)
@@ -160,6 +161,31 @@ internal sealed class HostNetwork : IAsyncDisposable
             chain in {
                 type nat hook prerouting priority -100
                 ip daddr {{service}} dnat to {{host.Address}}
+            }
+        }
+        """);
+
+    /// <summary>
+    /// Starts a stateful firewall that knows no flows. It silently drops the TCP connections that exist, forever. The next
+    /// UDP packet of <paramref name="inside"/> starts a new flow from another port, as behind address translation.
+    /// </summary>
+    public Task RestartFirewallAsync(NetworkHost inside) => Shell.RunAsync("nsenter", Router.Enter("nft", "-f", "-"), $$"""
+        table ip firewall {}
+        delete table ip firewall
+        table ip firewall {
+            chain in {
+                type filter hook prerouting priority -300
+                ct zone set {{++_firewalls}}
+            }
+            chain forward {
+                type filter hook forward priority 0
+                ct state invalid drop
+                ct state new tcp flags != syn drop
+                ct state new meta l4proto udp oifname "{{inside.Cable}}" drop
+            }
+            chain out {
+                type nat hook postrouting priority 100
+                ip saddr {{inside.Address}} meta l4proto udp snat to {{inside.Address}} fully-random
             }
         }
         """);
