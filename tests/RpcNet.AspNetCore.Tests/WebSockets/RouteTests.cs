@@ -160,7 +160,7 @@ public sealed class RouteTests : WebSocketTest
     }
 
     [Fact]
-    public async Task Connection_CutOff_FailsItsCallAndReconnects()
+    public async Task Connection_CutOff_KeepsItsCall()
     {
         Action? cut = null;
         var server = await ServeAsync(app =>
@@ -177,9 +177,9 @@ public sealed class RouteTests : WebSocketTest
         await Eventually.Soon(Hold.Entered.Task);
 
         cut!();
+        Hold.Released.SetResult("kept");
 
-        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Eventually.Soon(call));
-        Assert.True(fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: true }, fault.ToString());
+        Assert.Equal("kept", await Eventually.Soon(call));
         await client.CallerAsync();
     }
 

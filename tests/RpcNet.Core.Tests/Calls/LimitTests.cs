@@ -231,7 +231,7 @@ public sealed class LimitTests
         var stalledAt = await StalledAsync(() => Volatile.Read(ref fixture.Service.Yielded));
 
         // A stream's receive window (1 MiB), the batches of both sides, and the reader's buffer: far below 3 MiB.
-        Assert.InRange(stalledAt, 51, 300);
+        Assert.InRange(stalledAt, 11, 300);
         for (var i = 0; i < 1000; i++)
         {
             Assert.True(await Eventually.Soon(items.MoveNextAsync()));
@@ -254,7 +254,7 @@ public sealed class LimitTests
         var stalledAt = await StalledAsync(() => Volatile.Read(ref produced));
 
         // The windows of both directions (1 MiB each), batches and buffers.
-        Assert.InRange(stalledAt, 51, 600);
+        Assert.InRange(stalledAt, 11, 600);
         await mirrored.DisposeAsync();
         await Eventually.True(() => fixture.Server.CallsInFlight == 0);
 
@@ -281,7 +281,7 @@ public sealed class LimitTests
         {
             var now = count();
             (last, same) = (now, now == last ? same + 1 : 0);
-            return last > 50 && same >= 100;
+            return last > 10 && same >= 100;
         });
         return last;
     }

@@ -91,6 +91,48 @@ public sealed class PausedCallTests : IAsyncDisposable
     }
 
     [Theory]
+    [MemberData(nameof(Sides))]
+    public async Task Resets_InTheMiddleOfALargeRequest_FailNoCall(string target, string side)
+    {
+        await BeginAsync(target, "Production");
+        await CallAsync(() => Client.HoldAsync(new byte[4_000_000]).AsTask());
+        for (var pause = 1; pause < 100; pause *= 2)
+        {
+            await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(pause));
+            await _cluster.ResetConnectionsAsync(side);
+        }
+
+        await CallAsync(() => Client.HoldAsync([]).AsTask());
+        await _cluster.AdvanceUntilAsync(() => _service.Running == 4, s_noticed);
+        await _cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        await AssertCallsFinishAsync();
+    }
+
+    [Theory]
+    [InlineData("server", 5)]
+    [InlineData("client", 7.5)]
+    public async Task Reset_WithoutAWayBack_EndsTheCallsAfterSomeSeconds(string lostSide, double seconds)
+    {
+        await BeginAsync(s_targets[0], "Development");
+        await _cluster.PartitionAsync(["server"], ["client"]);
+        await _cluster.ResetConnectionsAsync("client");
+
+        var waited = await _cluster.AdvanceUntilAsync(() => IsLost(lostSide), TimeSpan.FromMinutes(1));
+
+        Assert.Equal(seconds, waited.TotalSeconds, tolerance: 0.1);
+    }
+
+    [Fact]
+    public async Task Reset_ByACrash_EndsTheCallsAtOnce()
+    {
+        await BeginAsync(s_targets[0], "Development");
+        await _cluster.ResetConnectionsAsync("server");
+        await _cluster.KillAsync("server");
+
+        await _cluster.AdvanceUntilAsync(() => IsLost("server"), TimeSpan.FromSeconds(0.1));
+    }
+
+    [Theory]
     [MemberData(nameof(Failures))]
     public async Task Crash_IsNoticedAsSoonAsTheMachineCanBeReached(string target, string side, string steps)
     {

@@ -198,7 +198,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public async Task PartitionOneWay_OneSideIsDeafAndTheOtherUnacknowledged()
+    public async Task PartitionOneWay_TheDeafSideEndsTheConnectionAndSaysSo()
     {
         var (client, server) = await ConnectAsync();
         _network.PartitionOneWay(_client, _server);
@@ -207,7 +207,7 @@ public sealed class InMemoryNetworkTests
 
         Assert.Equal(TransportError.ConnectionIdle, (await server.Closed).Error);
         await AdvanceUntilAsync(() => client.Closed.IsCompleted);
-        Assert.Contains("didn't acknowledge", (await client.Closed).Message);
+        Assert.Equal(TransportError.ConnectionIdle, (await client.Closed).Error);
     }
 
     [Fact]

@@ -19,6 +19,9 @@ public sealed class RouteChangeTests
     [InlineData("Ngtcp2+Tcp+Later", OldPath.DropsOnTheWay, 4)]
     [InlineData("SystemNetQuic", OldPath.DropsOnTheWay, 0)]
     [InlineData("SystemNetQuic+Tcp+Later", OldPath.DropsOnTheWay, 4)]
+    [InlineData("Tcp", OldPath.DropsOnTheWay, 0)]
+    [InlineData("Tcp", OldPath.IsBlockedLocally, 4)]
+    [TierData(Tier.Nightly, "Tcp", OldPath.LosesItsAddress, 0)]
     [TierData(Tier.Nightly, "Ngtcp2", OldPath.IsBlockedLocally, 0)]
     [TierData(Tier.Nightly, "Ngtcp2", OldPath.LosesItsAddress, 0)]
     [TierData(Tier.Nightly, "SystemNetQuic", OldPath.IsBlockedLocally, 0)]
@@ -30,17 +33,6 @@ public sealed class RouteChangeTests
         var output = await RunAsync(s_setUp, "disturb-calls", engine, Server, change);
 
         Assert.Contains("running: answered\nnew: answered\nstream: True 2", output, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData(OldPath.DropsOnTheWay)]
-    [InlineData(OldPath.IsBlockedLocally)]
-    [TierData(Tier.Nightly, OldPath.LosesItsAddress)]
-    public async Task TcpCalls_AfterTheRouteHasChanged_GetANewConnectionBeforeTheIdleTimeout(OldPath path)
-    {
-        var output = await RunAsync(s_setUp, "call-patiently", "Tcp", Server, $"{RouteFrom(New)} && {Break(path)}");
-
-        Assert.Contains("read: 1\nwrite: answered\nconnections: 2", output, StringComparison.Ordinal);
     }
 
     private static string Break(OldPath path) => path switch

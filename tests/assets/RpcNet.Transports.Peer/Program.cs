@@ -23,12 +23,6 @@ if (args[0] == "disturb-calls")
     return;
 }
 
-if (args[0] == "call-patiently")
-{
-    await PatientClient.RunAsync(target: IPAddress.Parse(args[2]), command: args[3]);
-    return;
-}
-
 if (args[0] == "call-on-request")
 {
     await RunningCalls.CallOnRequestAsync(
