@@ -56,7 +56,8 @@ public sealed partial class InMemoryTransport
         }
         catch (IOException e) when (e is not TransportException)
         {
-            throw new TransportException(TransportError.ConnectionRefused, $"Connecting to {target} failed: {e.Message}", innerException: e);
+            throw new TransportException(
+                TransportError.ConnectionRefused, $"Connecting to {target} failed: {e.Message}", innerException: e);
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
@@ -84,15 +85,17 @@ public sealed partial class InMemoryTransport
             var server = SelectServerIdentity(listener.Options.Tls, name);
 
             await DelayFlightAsync(inbound, listener, cancellationToken).ConfigureAwait(false);
-            Validate(options.Tls.ValidateServer, new PeerCertificateContext(server.Certificate, server.Intermediates, name, target), "server");
-            var client = listener.Options.Tls.ClientCertificates == ClientCertificateMode.None ? null : options.Tls.SelectIdentity?.Invoke();
+            Validate(options.Tls.ValidateServer, new(server.Certificate, server.Intermediates, name, target), "server");
+            var asksClient = listener.Options.Tls.ClientCertificates != ClientCertificateMode.None;
+            var client = asksClient ? options.Tls.SelectIdentity?.Invoke() : null;
             ValidateClient(listener.Options.Tls, client, local);
 
             var requests = new InMemoryPipe(outbound);
             var responses = new InMemoryPipe(inbound);
             var hasKeepAlives = options.KeepAliveInterval > TimeSpan.Zero || listener.Options.KeepAliveInterval > TimeSpan.Zero;
             var near = Add(new(this, responses, requests, local, target) { HasKeepAlives = hasKeepAlives });
-            var far = listener.Transport.Add(new(listener.Transport, requests, responses, target, local) { HasKeepAlives = hasKeepAlives });
+            var far = listener.Transport.Add(
+                new(listener.Transport, requests, responses, target, local) { HasKeepAlives = hasKeepAlives });
             _ = listener.ServeAsync(Secure(far, isServer: true, protocol, client));
             return Secure(near, isServer: false, protocol, server);
         }
@@ -159,7 +162,7 @@ public sealed partial class InMemoryTransport
     {
         if (presented is not null)
         {
-            Validate(tls.ValidateClient, new PeerCertificateContext(presented.Certificate, presented.Intermediates, null, client), "client");
+            Validate(tls.ValidateClient, new(presented.Certificate, presented.Intermediates, null, client), "client");
         }
         else if (tls.ClientCertificates == ClientCertificateMode.Required)
         {

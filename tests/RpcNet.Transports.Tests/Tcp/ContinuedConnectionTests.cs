@@ -149,7 +149,8 @@ public sealed class ContinuedConnectionTests
         Assert.SkipWhen(TcpTransport.UnsupportedReason is not null, "The system has no TLS 1.3.");
         ITransport transport = carrier == "Tcp" ? new TcpTransport() : new WebSocketTransport(Enum.Parse<HttpProtocols>(carrier));
         SslApplicationProtocol[] protocols = [new("test")];
-        var tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None };
+        var identity = TestCertificates.Shared.Server;
+        var tls = new TlsServerOptions { SelectIdentity = _ => identity, ClientCertificates = ClientCertificateMode.None };
         await using var listener = await transport.ListenAsync(
             new() { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), ApplicationProtocols = protocols, Tls = tls }, Token);
         var trust = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust };

@@ -39,7 +39,10 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
     public bool Continues { get; init; }
 
     public static PeerSettings Of(TransportConnectionOptions options) => new(
-        options.IdleTimeout, options.GuaranteedStreamWindow, options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams);
+        options.IdleTimeout,
+        options.GuaranteedStreamWindow,
+        options.MaxInboundBidirectionalStreams,
+        options.MaxInboundUnidirectionalStreams);
 
     /// <summary>Reads the peer's first frame.</summary>
     /// <exception cref="TransportException">The peer refuses the connection, or sent something else.</exception>

@@ -38,8 +38,9 @@ internal sealed class StreamTable(Lock gate, bool isClient, Func<long, Transport
         _opening[(int)direction].AddLast(new TaskCompletionSource<TcpStream>(TaskCreationOptions.RunContinuationsAsynchronously));
 
     /// <summary>Lets a token cancel a wait. Called without the lock.</summary>
-    public CancellationTokenRegistration CancelWith(LinkedListNode<TaskCompletionSource<TcpStream>> place, CancellationToken cancellation) =>
-        cancellation.UnsafeRegister(
+    public CancellationTokenRegistration CancelWith(
+        LinkedListNode<TaskCompletionSource<TcpStream>> place, CancellationToken cancellationToken) =>
+        cancellationToken.UnsafeRegister(
             static (state, token) =>
             {
                 var (table, waiting) = ((StreamTable, LinkedListNode<TaskCompletionSource<TcpStream>>))state!;

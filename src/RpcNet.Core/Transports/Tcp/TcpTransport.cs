@@ -94,9 +94,9 @@ public sealed class TcpTransport : ITransport
             .ConfigureAwait(false);
     }
 
-    /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options need a TargetHost or an IP address.</summary>
+    /// <summary>Connects over a carrier, which it opens within the handshake timeout.</summary>
     /// <param name="open">Opens the carrier.</param>
-    /// <param name="options">The connection's options.</param>
+    /// <param name="options">They need a TargetHost or an IP address.</param>
     /// <param name="cancellationToken">Cancels connecting.</param>
     /// <param name="reopen">Opens a further carrier to the same address; null if the connection ends with its first one.</param>
     internal async ValueTask<ITransportConnection> ConnectAsync(
@@ -127,7 +127,8 @@ public sealed class TcpTransport : ITransport
         {
             using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-            var secure = await Handshake.RunAsync(carrier, () => Handshake.AcceptAsync(carrier, options), limit.Token).ConfigureAwait(false);
+            var secure = await Handshake.RunAsync(carrier, () => Handshake.AcceptAsync(carrier, options), limit.Token)
+                .ConfigureAwait(false);
             if (await _connections.AcceptAsync(secure, options, limit.Token).ConfigureAwait(false) is { } connection)
             {
                 return connection;
@@ -183,8 +184,8 @@ public sealed class TcpTransport : ITransport
         try
         {
             var secure = await SecureAsync(open, limit.Token).ConfigureAwait(false);
-            return await _connections.ConnectAsync(secure, options, reopen is null ? null : token => SecureAsync(reopen, token), limit.Token)
-                .ConfigureAwait(false);
+            Func<CancellationToken, Task<SecureCarrier>>? again = reopen is null ? null : token => SecureAsync(reopen, token);
+            return await _connections.ConnectAsync(secure, options, again, limit.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (NeedsDescription(e))
         {

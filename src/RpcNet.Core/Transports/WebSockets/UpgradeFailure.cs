@@ -14,7 +14,7 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
 
     public bool MayNeedHttp2 => status == 400 || cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
 
-    /// <summary>Only a socket's error is kept as the inner exception, because .NET's other messages can contain the proxy's password.</summary>
+    /// <summary>Its inner exception is only a socket's error, because .NET's other messages can have the proxy's password.</summary>
     public TransportException ToException() => cause switch
     {
         HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } refusal } => Create(
