@@ -104,6 +104,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public TimeSpan? FailingSince(RpcEndpoint server) => null;
 
+    public bool MayShareAddress(RpcEndpoint server) => true;
+
     public bool MayBeCutOff { get; init; }
 
     public bool IsSteady(RpcEndpoint server) => IsConnected(server);

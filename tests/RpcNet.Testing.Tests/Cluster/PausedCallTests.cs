@@ -123,6 +123,21 @@ public sealed class PausedCallTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Call_ToANodeThatHasStopped_FailsWithoutTheClock()
+    {
+        await using var cluster = new RpcTestCluster();
+        cluster.Add("server", builder => builder.Services.AddSingleton(_service).AddRpcNet().AddService<IHeld, Held>());
+        await cluster.StartAsync();
+        var client = cluster["server"].CreateClient<IHeld>();
+        await client.ReadAsync();
+        await cluster.StopAsync("server");
+
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Eventually.Soon(client.ReadAsync()));
+
+        Assert.Equal(RpcStatusCode.Unavailable, fault.Status);
+    }
+
+    [Fact]
     public async Task Reset_ByACrash_EndsTheCallsAtOnce()
     {
         await BeginAsync(s_targets[0], "Development");

@@ -128,6 +128,25 @@ public sealed class ContinuedConnectionTests
     }
 
     [Fact(Timeout = Limit)]
+    public async Task Break_WhileMemoryIsTight_EndsTheConnectionAndSaysWhy()
+    {
+        await using var path = new CutPath();
+        await path.ConnectAsync();
+        path.Memory.Add(path.Memory.Limit / 2);
+        path.Stall();
+        for (var i = 0; i < 4; i++)
+        {
+            var stream = await path.Server.OpenStreamAsync(TransportStreamDirection.Unidirectional, Token);
+            await stream.WriteAsync(new byte[64 << 10], endStream: true, Token);
+        }
+
+        path.Cut();
+
+        Assert.Contains("no memory", (await path.Server.Closed).Message);
+        await path.RunAsync(path.Client.Closed);
+    }
+
+    [Fact(Timeout = Limit)]
     public async Task Break_WithAPeerThatCannotContinue_EndsBothSidesAtOnce()
     {
         await using var path = new CutPath();

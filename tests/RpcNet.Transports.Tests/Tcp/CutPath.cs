@@ -68,6 +68,9 @@ internal sealed class CutPath : IAsyncDisposable
         (isToServer ? server : client).Left = bytes;
     }
 
+    /// <summary>Loses all that the server writes to the latest carrier.</summary>
+    public void Stall() => _carriers.Last().Server.LosesWrites = true;
+
     public void Cut() => _carriers.Last().Client.Dispose();
 
     /// <summary>Waits for a task. The clock moves only for the pauses between dials, so no limit depends on the machine's speed.</summary>
@@ -118,6 +121,8 @@ internal sealed class CutPath : IAsyncDisposable
     {
         public long Left { get; set; } = long.MaxValue;
 
+        public bool LosesWrites { get; set; }
+
         public long Written { get; private set; }
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -142,7 +147,7 @@ internal sealed class CutPath : IAsyncDisposable
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             Written += buffer.Length;
-            return pipe.WriteAsync(buffer, cancellationToken);
+            return LosesWrites ? default : pipe.WriteAsync(buffer, cancellationToken);
         }
 
         protected override void Dispose(bool disposing)

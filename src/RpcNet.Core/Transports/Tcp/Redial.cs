@@ -82,7 +82,7 @@ internal sealed class Redial(
         if (e.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             // Any other address belongs to a proxy or a translator, which may be restarting.
-            return first.Route.Server == first.RouteOfPeer?.Server;
+            return first.IsServersOwnAddress;
         }
 
         return e is AuthenticationException

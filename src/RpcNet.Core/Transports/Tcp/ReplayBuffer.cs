@@ -56,8 +56,7 @@ internal sealed class ReplayBuffer(MemoryAccount memory)
     {
         if (position < FirstKept)
         {
-            throw new TransportException(
-                TransportError.ConnectionAborted, "The connection was lost, and there was no memory to keep what the peer is missing.");
+            throw new TransportException(TransportError.ConnectionAborted, "There was no memory to keep the data that the peer missed.");
         }
 
         return _kept.Peek((int)(position - FirstKept), target);

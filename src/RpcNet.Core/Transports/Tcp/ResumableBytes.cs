@@ -327,6 +327,9 @@ internal sealed class ResumableBytes(
         catch (Exception e)
         {
             Drop(carrier, e, isFinal: e is TransportException);
+
+            // That ends a pending read, so the connection learns of the failure.
+            carrier.Dispose();
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class SecureCarrier(Carrier carrier, Stream stream) : IDisposabl
     /// <summary>The route in the peer's settings; null until they have arrived.</summary>
     public TcpRoute? RouteOfPeer { get; set; }
 
+    /// <summary>Whether both sides see the server at the same address and port.</summary>
+    public bool IsServersOwnAddress => Route.Server == RouteOfPeer?.Server;
+
     /// <summary>Whether the peer has the same names as another carrier's. Its certificate may have been renewed.</summary>
     public bool HasSamePeerAs(SecureCarrier other) => Protocol == other.Protocol && ReadNames().SequenceEqual(other.ReadNames());
 

@@ -75,6 +75,9 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     /// <inheritdoc cref="PeerSettings.Route"/>
     public TcpRoute? RouteOfPeer => _first.RouteOfPeer;
 
+    /// <inheritdoc cref="SecureCarrier.IsServersOwnAddress"/>
+    public bool IsServersOwnAddress => _first.IsServersOwnAddress;
+
     public TransportPath Path => Carrier.Path;
 
     public IPEndPoint LocalEndPoint => Carrier.LocalEndPoint;
@@ -266,6 +269,10 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     {
         switch (e)
         {
+            case TransportException { Error: TransportError.ConnectionAborted } loss when _end is null:
+                TcpLog.CannotContinue(_logger, RemoteEndPoint, loss.Message);
+                End(loss, last: null);
+                break;
             case TransportException violation:
                 End(violation, new Frame(FrameKind.Fail, (long)Failure.ProtocolViolation));
                 break;

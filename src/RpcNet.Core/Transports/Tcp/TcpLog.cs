@@ -29,4 +29,7 @@ internal static partial class TcpLog
 
     [LoggerMessage(1307, LogLevel.Information, "The connection to {RemoteEndPoint} was broken or silent, and continues on a new socket")]
     public static partial void Continued(ILogger logger, EndPoint remoteEndPoint);
+
+    [LoggerMessage(1308, LogLevel.Warning, "The connection to {RemoteEndPoint} can't continue on a new socket. {Reason}")]
+    public static partial void CannotContinue(ILogger logger, EndPoint remoteEndPoint, string reason);
 }

@@ -206,7 +206,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // A member's address leads to that member alone, and the callers of RpcNet's own methods ask again themselves.
         var mayFindReplica = Faults.IsTurnedAway(fault) && attempt.Server.Resolved.Expected is null
-            && !BuiltInServices.Contains(call.Method);
+            && servers.MayShareAddress(attempt.Server) && !BuiltInServices.Contains(call.Method);
         if (mayFindReplica)
         {
             // The time counts for all calls together, so that they fail at once if the address has no other replica.

@@ -95,6 +95,8 @@ internal sealed class ServerPicker(
 
     public TimeSpan? FailingSince(RpcEndpoint server) => subchannels.Find(server)?.FailingSince;
 
+    public bool MayShareAddress(RpcEndpoint server) => subchannels.Find(server) is not { IsServersOwnAddress: true };
+
     public bool Lacks(RpcEndpoint server, RpcMethod method) => unimplemented.Of(method).Contains(server);
 
     public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method) =>

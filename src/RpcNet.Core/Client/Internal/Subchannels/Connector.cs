@@ -63,6 +63,9 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.FailingSince"/>
     public TimeSpan? FailingSince { get; private set; }
 
+    /// <inheritdoc cref="ISubchannel.IsServersOwnAddress"/>
+    public bool IsServersOwnAddress { get; private set; }
+
     /// <summary>Whether even an urgent call would get the last failure instead of a new attempt to connect.</summary>
     public bool IsBackingOff =>
         _lastFailure is not null && time.GetTimestamp() < _retryAt && time.GetElapsedTime(_attemptedAt) < UrgentBackOff;
@@ -80,7 +83,7 @@ internal sealed partial class Connector(
     public bool WasIdle { get; private set; }
 
     private PendingDials Dials => field ??= new PendingDials(
-        () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure },
+        () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure, OnAccepted = NoteRoute },
         options.ConnectTimeout, _background, time);
 
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
@@ -227,6 +230,9 @@ internal sealed partial class Connector(
         await _background.WhenDoneAsync().ConfigureAwait(false);
         _disposing.Dispose();
     }
+
+    private void NoteRoute(ITransportConnection connection) =>
+        IsServersOwnAddress = connection is TcpConnection { IsServersOwnAddress: true };
 
     private string ClosedMessage => DescribeClose(_closeReason);
 

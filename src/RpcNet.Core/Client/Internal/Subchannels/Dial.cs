@@ -25,6 +25,9 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
     /// <summary>The failure of the previous try, so that a repeated one isn't logged again.</summary>
     public RpcFaultException? LastFailure { get; init; }
 
+    /// <summary>Gets each connection as soon as its engine has made it, even if the server then turns it away.</summary>
+    public Action<ITransportConnection>? OnAccepted { get; init; }
+
     /// <summary>Whether the server has accepted the connection. If it sends no settings, it may be starting.</summary>
     public bool IsAccepted => _isAccepted;
 
@@ -86,6 +89,7 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         var connectOptions = CreateOptions(defersIdleTimeout);
         var connection = await limit.ConnectAsync(transport, connectOptions).ConfigureAwait(false);
         _isAccepted = true;
+        OnAccepted?.Invoke(connection);
         var started = await ClientConnection.StartAsync(connection, options, time, logger, limit.Token).ConfigureAwait(false);
         if (FindRefusal(started.Peer) is not { } refusal)
         {

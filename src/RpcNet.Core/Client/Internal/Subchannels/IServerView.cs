@@ -24,6 +24,9 @@ internal interface IServerView
     /// <inheritdoc cref="ISubchannel.FailingSince"/>
     TimeSpan? FailingSince(RpcEndpoint server);
 
+    /// <summary>Whether other replicas may have the server's address.</summary>
+    bool MayShareAddress(RpcEndpoint server);
+
     /// <summary>See <see cref="ISubchannel.IsSteady"/>. If there's no connection, one is started for the next time.</summary>
     bool IsSteady(RpcEndpoint server);
 

@@ -30,6 +30,9 @@ internal interface ISubchannel
     /// <summary>Since when every try to connect has failed; null if the last one has succeeded.</summary>
     TimeSpan? FailingSince => null;
 
+    /// <summary>Whether the last handshake has shown that no proxy or translator lies before the server.</summary>
+    bool IsServersOwnAddress => false;
+
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 

@@ -63,6 +63,8 @@ internal sealed class Subchannel : ISubchannel
 
     public TimeSpan? FailingSince => _connectors.Max(static c => c.FailingSince);
 
+    public bool IsServersOwnAddress => Array.Exists(_connectors, static c => c.IsServersOwnAddress);
+
     public bool IsBackingOff => Array.Exists(_connectors, static c => c.IsBackingOff);
 
     public bool IsUnanswered => Array.Exists(_connectors, static c => c.IsUnanswered) && !IsKnownDown;
