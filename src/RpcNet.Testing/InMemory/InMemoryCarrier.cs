@@ -12,6 +12,8 @@ internal sealed class InMemoryCarrier(InMemoryTransport owner, InMemoryPipe inpu
     /// <summary>Whether either side sends keep-alives.</summary>
     public required bool HasKeepAlives { get; init; }
 
+    public override Action<Action> Scheduler => owner.Network.Resume;
+
     public override bool HasUnreadData => input.HasUnreadData;
 
     /// <summary>A real keep-alive needs a thread, and a test can advance a fake clock by minutes until one is free.</summary>

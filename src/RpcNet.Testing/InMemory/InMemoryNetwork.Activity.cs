@@ -57,7 +57,7 @@ public sealed partial class InMemoryNetwork
     }
 
     /// <summary>Completes an operation on the thread pool. It's in flight until its continuations have run as far as they can.</summary>
-    internal void Resume(TaskCompletionSource operation)
+    internal void Resume(Action complete)
     {
         Interlocked.Increment(ref _resuming);
 
@@ -68,7 +68,7 @@ public sealed partial class InMemoryNetwork
             {
                 try
                 {
-                    s.operation.TrySetResult();
+                    s.complete();
                 }
                 finally
                 {
@@ -76,7 +76,7 @@ public sealed partial class InMemoryNetwork
                     Interlocked.Decrement(ref s.Item1._resuming);
                 }
             },
-            (this, operation),
+            (this, complete),
             preferLocal: false);
     }
 

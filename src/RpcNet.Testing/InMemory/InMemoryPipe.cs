@@ -192,7 +192,7 @@ internal sealed class InMemoryPipe
         if (_reader is { } reader)
         {
             _reader = null;
-            _link.Network.Resume(reader);
+            _link.Network.Resume(reader.SetResult);
         }
     }
 

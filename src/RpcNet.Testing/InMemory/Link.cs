@@ -75,7 +75,7 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
 
         foreach (var healed in waiting)
         {
-            network.Resume(healed);
+            network.Resume(healed.SetResult);
         }
     }
 

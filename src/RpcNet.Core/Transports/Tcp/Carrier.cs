@@ -41,6 +41,9 @@ internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remo
     /// <summary>Whether a keep-alive is certain to be answered now, so that none is needed. Only a simulated network knows that.</summary>
     public virtual bool ReachesPeer => false;
 
+    /// <summary>Queues the engine's work to the thread pool, for a simulated network that counts it; null to queue it directly.</summary>
+    public virtual Action<Action>? Scheduler => null;
+
     /// <summary>Returns a connection's first carrier, or null for another engine.</summary>
     public static Carrier? Of(ITransportConnection connection) => (connection as TcpConnection)?.Carrier;
 

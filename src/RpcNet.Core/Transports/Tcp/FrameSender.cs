@@ -48,6 +48,9 @@ internal sealed class FrameSender(Lock gate, ResumableBytes output, MemoryAccoun
     private bool _isQueued;
     private bool _hasWork;
 
+    /// <inheritdoc cref="Carrier.Scheduler"/>
+    public Action<Action>? Scheduler { get; init; }
+
     private bool HasFrames => !_next.IsEmpty || _urgent.Count > 0 || _others.Count > 0;
 
     /// <summary>Adds a stream that has frames other than data to send.</summary>
@@ -265,7 +268,14 @@ internal sealed class FrameSender(Lock gate, ResumableBytes output, MemoryAccoun
     private void QueueToPool()
     {
         Volatile.Write(ref _isQueued, true);
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+        if (Scheduler is { } schedule)
+        {
+            schedule(((IThreadPoolWorkItem)this).Execute);
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+        }
     }
 
     private bool HasMoreToSend()

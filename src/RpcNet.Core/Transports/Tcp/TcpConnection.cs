@@ -60,7 +60,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
         Watch = idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(idleTimeout, time) { CanWait = true };
         var canContinue = peer.CanContinue && (first.IsServer || redial is not null);
         _bytes = new ResumableBytes(first, _memory, canContinue ? Watch : null, redial, OnTimer, time);
-        _sender = new FrameSender(_gate, _bytes, _memory, time);
+        _sender = new FrameSender(_gate, _bytes, _memory, time) { Scheduler = Carrier.Scheduler };
         var context = new StreamContext(_gate, _sender, _budget, _memory, peer.StreamWindow, options.DefaultStreamErrorCode);
         _streams = new TcpStreams(context, isClient: !first.IsServer, options, peer, Closed);
         _liveness = new TcpLiveness(_bytes, _sender, options, Watch, RemoteEndPoint, time);

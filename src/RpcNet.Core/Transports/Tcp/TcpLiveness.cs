@@ -33,6 +33,9 @@ internal sealed class TcpLiveness(
     private bool _wasHeardInStall;
     private bool _isHurried;
 
+    /// <summary>If the server's data is stuck, so are its signs of life. The client sees silence, and then perhaps a reset.</summary>
+    private bool MayHaveStalled => time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= watch?.OverdueAfter && _carrier is not null;
+
     /// <summary>At a client, says where to note that the path may drop large packets. It needs no lock.</summary>
     public void ReportStallsTo(RecentFailures stalls) => _stalls = stalls;
 
@@ -120,9 +123,9 @@ internal sealed class TcpLiveness(
 
     public void OnEnded(TransportException why)
     {
-        if (why.Error != TransportError.Disposed)
+        if (MayHaveStalled && why.Error != TransportError.Disposed)
         {
-            NoteSilentEnd();
+            _stalls?.Add(peer, why.Error);
         }
 
         HurryRetransmissions(isHurried: false);
@@ -168,15 +171,6 @@ internal sealed class TcpLiveness(
         }
     }
 
-    // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
-    private void NoteSilentEnd()
-    {
-        if (_carrier is not null && time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= watch?.OverdueAfter)
-        {
-            _stalls?.Add(peer, TransportError.ConnectionIdle);
-        }
-    }
-
     private void Follow(Carrier? carrier)
     {
         _carrier = carrier;
@@ -194,7 +188,11 @@ internal sealed class TcpLiveness(
         var carrier = bytes.Carrier;
         if (carrier != _carrier)
         {
-            NoteSilentEnd();
+            if (MayHaveStalled)
+            {
+                _stalls?.Add(peer, TransportError.ConnectionAborted);
+            }
+
             Follow(carrier);
             if (carrier is not null)
             {

@@ -52,6 +52,12 @@ internal abstract class TcpStreamSide<T>(StreamControl control) : IValueTaskSour
     /// <summary>Continues the caller. To continue it inline, on the calling thread, the lock must not be held.</summary>
     protected void Resume(T result, bool inline)
     {
+        if (!inline && Context.Sender.Scheduler is { } schedule)
+        {
+            ResumeLater(result, schedule);
+            return;
+        }
+
         _core.RunContinuationsAsynchronously = !inline;
         _core.SetResult(result);
     }
@@ -82,6 +88,8 @@ internal abstract class TcpStreamSide<T>(StreamControl control) : IValueTaskSour
 
     protected TransportException Aborted(long code) =>
         new(TransportError.StreamAborted, $"The peer aborted stream {Id} with code {code}.", code);
+
+    private void ResumeLater(T result, Action<Action> schedule) => schedule(() => Resume(result, inline: true));
 
     private void Cancel(CancellationToken token)
     {
