@@ -34,6 +34,17 @@ public sealed class ResumptionTests
     }
 
     [Fact]
+    public void Client_WhoseEarlierDialHangs_GetsItsTimeAfterThatDial()
+    {
+        Assert.Equal(Dial, _client.Check(At(0), silence: s_idleTimeout).Step);
+        _client.OnBroken(At(0.1), acknowledged: 0);
+        _client.OnDialEnded(isRefused: false);
+
+        Assert.Equal(Dial, _client.Check(At(5), silence: null).Step);
+        Assert.Equal((Wait, At(4)), _client.Check(At(6), silence: null));
+    }
+
+    [Fact]
     public void Client_RefusedAfterABreak_GivesUpAtOnce()
     {
         _client.OnBroken(At(0), acknowledged: 0);

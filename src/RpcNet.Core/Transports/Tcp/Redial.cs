@@ -9,16 +9,10 @@ namespace RpcNet.Transports.Tcp;
 /// <param name="open">Opens a carrier to the same address, and does its TLS handshake.</param>
 /// <param name="first">The connection's first carrier.</param>
 /// <param name="settings">This side's settings, with the connection's secret.</param>
-/// <param name="timeout">The limit of one try.</param>
 /// <param name="logger">Where to log.</param>
 /// <param name="time">The clock.</param>
 internal sealed class Redial(
-    Func<CancellationToken, Task<SecureCarrier>> open,
-    SecureCarrier first,
-    PeerSettings settings,
-    TimeSpan timeout,
-    ILogger logger,
-    TimeProvider time)
+    Func<CancellationToken, Task<SecureCarrier>> open, SecureCarrier first, PeerSettings settings, ILogger logger, TimeProvider time)
 {
     /// <summary>Tries once, and returns whether it was refused. It doesn't throw.</summary>
     /// <param name="server">Silent while a new carrier is needed.</param>
@@ -26,7 +20,7 @@ internal sealed class Redial(
     /// <param name="stop">Ends the try.</param>
     public async Task<bool> RunAsync(PeerStatus server, Func<SecureCarrier, long?, bool> tryContinue, CancellationToken stop)
     {
-        using var timer = new CancellationTokenSource(timeout, time);
+        using var timer = new CancellationTokenSource(Resumption.Patience, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, timer.Token);
         SecureCarrier? carrier = null;
         try

@@ -86,6 +86,12 @@ internal sealed class Resumption(bool isClient, TimeSpan idleTimeout)
             return (ResumptionStep.Wait, left < next ? left : next);
         }
 
+        // A dial from before the break may have waited on the old route, so the time begins with the next one.
+        if (IsBroken && _dialedAt < _brokenAt)
+        {
+            _brokenAt = now;
+        }
+
         _isDialing = true;
         _dialedAt = now;
         return (ResumptionStep.Dial, next);

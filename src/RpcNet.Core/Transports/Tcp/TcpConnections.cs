@@ -25,7 +25,7 @@ internal sealed class TcpConnections(ILogger logger, TimeProvider time)
         {
             var own = PeerSettings.Of(options) with { CanContinue = reopen is not null, Secret = ConnectionSecret.Create() };
             var peer = await own.ExchangeAsync(carrier, cancellationToken).ConfigureAwait(false);
-            var redial = reopen is null ? null : new Redial(reopen, carrier, own, options.AnswerTimeout, logger, time);
+            var redial = reopen is null ? null : new Redial(reopen, carrier, own, logger, time);
             var connection = new TcpConnection(carrier, options, peer, redial, logger, time);
             connection.Start();
             return connection;
