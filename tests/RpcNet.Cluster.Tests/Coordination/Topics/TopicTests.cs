@@ -354,7 +354,8 @@ public sealed class TopicTests : IAsyncDisposable
         await (isPaused ? _members.Cluster.ResumeAsync("c") : _members.Cluster.HealAsync());
         await _members.AdvanceUntilAsync(() => Seen("c").Contains("b3"), 40);
 
-        Assert.Equal(seconds < 60 ? ["b1", "b2", "b3"] : ["b1", "b3"], Seen("c").Where(static i => i != Gap));
+        // The machine of a paused process keeps what has arrived.
+        Assert.Equal(seconds < 60 || isPaused ? ["b1", "b2", "b3"] : ["b1", "b3"], Seen("c").Where(static i => i != Gap));
         Assert.True(seconds > 5 ? Seen("c").Skip(away).Contains(Gap) : !Seen("c").Contains(Gap), string.Join(' ', Seen("c")));
     }
 
