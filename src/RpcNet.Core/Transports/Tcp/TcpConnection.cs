@@ -218,7 +218,8 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
     private void GiveUp(Carrier stalled)
     {
-        if (!_bytes.CanContinue)
+        // A second carrier has smaller packets. If it stalls too, further ones would only let the calls hang.
+        if (!_bytes.CanContinue || stalled != Carrier)
         {
             var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
             End(new TransportException(TransportError.ConnectionAborted, message), last: null);

@@ -14,7 +14,8 @@ namespace RpcNet.Transports;
 /// </summary>
 /// <remarks>
 /// It can only talk to itself, not to QUIC engines. A lost packet delays all streams of a connection. A connection for calls continues on
-/// a new socket after a reset or a change of the client's address. The other guarantees of <see cref="ITransport"/> are the same as with QUIC.
+/// a new socket after a reset or a change of the client's address.
+/// The other guarantees of <see cref="ITransport"/> are the same as with QUIC.
 /// </remarks>
 public sealed class TcpTransport : ITransport
 {
