@@ -411,9 +411,9 @@ internal sealed partial class Connector(
         {
             _background.Add(Task.Run(() => TryQuicAsync(connection)));
         }
-        else if (WhenOutdated(connection.Transport) is { } outdated)
+        else
         {
-            _background.Add(StandDownAsync(connection, outdated));
+            _background.Add(OutdatedWatch.RunAsync(connection));
         }
     }
 
@@ -440,18 +440,6 @@ internal sealed partial class Connector(
             {
                 LogStaysWithTcp(logger, options.EndPoint.ToString()!, Dial.Describe(e));
             }
-        }
-    }
-
-    private static Task? WhenOutdated(ITransportConnection connection) =>
-        Carrier.Of(connection)?.Outdated ?? (connection as IStreamLossReporter)?.StreamsLost;
-
-    private static async Task StandDownAsync(ClientConnection connection, Task outdated)
-    {
-        await outdated.WaitAsync(connection.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (outdated.IsCompleted && connection.IsUsable)
-        {
-            connection.StandDown();
         }
     }
 
@@ -528,7 +516,7 @@ internal sealed partial class Connector(
     private void SetAside(ClientConnection connection)
     {
         WasIdle = connection.GoAwayReason == Faults.Idle;
-        var isOutdated = WasIdle || WhenOutdated(connection.Transport)?.IsCompleted == true || connection.Pauses.MayBeForgotten;
+        var isOutdated = WasIdle || OutdatedWatch.IsOutdated(connection) || connection.Pauses.MayBeForgotten;
         _hasLostConnection = !isOutdated;
         _ready = null;
         if (!isOutdated && connection.HasCrashed)
