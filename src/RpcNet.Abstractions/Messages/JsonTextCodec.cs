@@ -44,7 +44,7 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
 
         // System.Text.Json silently skips what it can't set, and only a trial shows what a converter does.
         var text = Format(value);
-        var again = JsonSerializer.SerializeToUtf8Bytes(Parse(text), Info);
+        var again = Format(Parse(text));
         if (!text.SequenceEqual(again) && FindDifference(JsonElement.Parse(text), JsonElement.Parse(again)) is { } path)
         {
             throw new NotSupportedException($"System.Text.Json doesn't read back what it writes for {typeof(T).Name}{path}. {Advice}");

@@ -1,5 +1,7 @@
+using System.Buffers;
 using AspNetCore.Tests.GrpcAndHttp.Conversion;
 using RpcNet.Cluster;
+using RpcNet.Serialization;
 using RpcNet.Testing;
 
 namespace AspNetCore.Tests.GrpcAndHttp.MessageLimits;
@@ -43,6 +45,31 @@ public sealed class WritingLimitTests
             }
         }
     });
+
+    /// <summary>.NET's shared pool would keep a buffer of each size for each thread that has written such a message.</summary>
+    [Fact]
+    public void EachWriter_LeavesNoBuffersWithItsThread()
+    {
+        foreach (var member in Members)
+        {
+            var value = Ordinary.CreateLong(new(member, Below));
+            void Write() => MessagePackRpcSerializer.Default.Serialize(new ArrayBufferWriter<byte>(), value);
+
+            // What all threads share is filled first.
+            Write();
+            long kept = 0;
+            var thread = new Thread(() =>
+            {
+                var before = GC.GetTotalMemory(forceFullCollection: true);
+                Write();
+                kept = GC.GetTotalMemory(forceFullCollection: true) - before;
+            });
+            thread.Start();
+            thread.Join();
+
+            Assert.True(kept < Limit / 2, $"{member}: {kept >> 20} MiB");
+        }
+    }
 
     [Fact]
     public async Task OneLongValue_GetsNoBuffer()
