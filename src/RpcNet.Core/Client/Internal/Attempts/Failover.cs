@@ -94,8 +94,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
     /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
-    public bool IsUrgent =>
-        _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff || (_restartUntil ?? _redialUntil) is not null);
+    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff || ExpectsNewProcess);
+
+    /// <summary>Whether a restarted server or another replica may answer at an address that has failed.</summary>
+    private bool ExpectsNewProcess => _restartUntil is not null || _redialUntil is not null;
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
@@ -205,8 +207,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         }
 
         // A member's address leads to that member alone, and the callers of RpcNet's own methods ask again themselves.
-        var mayFindReplica = Faults.IsTurnedAway(fault) && attempt.Server.Resolved.Expected is null
-            && servers.MayShareAddress(attempt.Server) && !BuiltInServices.Contains(call.Method);
+        var mayBeShared = attempt.Server.Resolved.Expected is null && servers.MayShareAddress(attempt.Server);
+        var mayFindReplica = Faults.IsTurnedAway(fault) && mayBeShared && !BuiltInServices.Contains(call.Method);
         if (mayFindReplica)
         {
             // The time counts for all calls together, so that they fail at once if the address has no other replica.
@@ -425,9 +427,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
-        var awaitsReplacement = (IsInOutage && _attempts == 0 && !isShortOfTime) || now.Time < _redialUntil;
+        var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
         var awaitsRestart = now.Time < _restartUntil;
-        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || awaitsRestart || servers.MayBeCutOff);
+        var awaitsReplica = now.Time < _redialUntil;
+        var awaitsServer = awaitsReplacement || awaitsRestart || awaitsReplica;
+        var waits = isOutage && (call.WaitsForReady || awaitsServer || servers.MayBeCutOff);
         if (waits)
         {
             _isWaiting = true;
