@@ -6,7 +6,9 @@ using RpcNet.Testing;
 namespace RpcNet.Transports.Tests.SystemNetQuic;
 
 /// <summary>Who may have a port: msquic would share it with strangers.</summary>
+/// <remarks>They run alone, because a process that another test starts inherits msquic's sockets and keeps their ports.</remarks>
 [Tier(Tier.CI)]
+[TestClass(DisableParallelization = true)]
 public sealed class SystemNetQuicPortTests
 {
     private const int SolSocket = 1, SoReusePort = 15;
