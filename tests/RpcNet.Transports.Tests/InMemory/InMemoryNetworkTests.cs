@@ -130,13 +130,19 @@ public sealed class InMemoryNetworkTests
         {
             var test = new InMemoryNetworkTests(seed);
             var (client, server) = await test.ConnectAsync();
+            var stream = await client.OpenStreamAsync(TransportStreamDirection.Unidirectional);
+            await stream.WriteAsync(new byte[1], endStream: false);
+            var remote = await server.AcceptStreamAsync();
+            Assert.Equal(1, await remote.ReadAsync(new byte[1]));
+            await test._network.WaitForIdleAsync(TestContext.Current.CancellationToken);
             test._network.Conditions = new LinkConditions { Jitter = TimeSpan.FromSeconds(1) };
             var arrivals = new List<long>();
             for (var i = 0; i < 5; i++)
             {
-                var stream = await client.OpenStreamAsync(TransportStreamDirection.Unidirectional);
-                await stream.WriteAsync(new byte[1], endStream: true);
-                await test.AcceptWhileAdvancingAsync(server);
+                // The network counts a reader's continuation, so the clock waits for it. For an accept, it only guesses.
+                var reading = remote.ReadAsync(new byte[1]).AsTask();
+                await stream.WriteAsync(new byte[1], endStream: false);
+                await test.AdvanceUntilAsync(() => reading.IsCompleted);
                 arrivals.Add(test._time.GetTimestamp());
             }
 
