@@ -40,8 +40,11 @@ public sealed class StrangerTests
 
         // Half of them announce the body's length. Half of the gRPC messages are whole, but their body doesn't end.
         string[] framings = [$"Content-Length: {Large + 5}\r\n\r\n", $"Transfer-Encoding: chunked\r\n\r\n{Large + 5:x}\r\n"];
-        var strangers =
-            await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(site, path, type, framings[i % 2], bodies[i / 2 % 2])));
+        var strangers = new TcpClient[120];
+
+        // Kestrel buffers over 1 MiB for each body that it's reading, which RpcNet can't limit. 120 at once would nearly fill the heap.
+        await Parallel.ForAsync(0, strangers.Length, new ParallelOptions { MaxDegreeOfParallelism = 60 }, async (i, _) =>
+            strangers[i] = await BeginAsync(site, path, type, framings[i % 2], bodies[i / 2 % 2]));
 
         foreach (var text in (string[])["small", new('x', 1_000_000), "small"])
         {
