@@ -28,6 +28,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Tier(Tier.Nightly)]
     public async Task Application_OnTheOldestVersions_RestoresBuildsAndRuns()
     {
         var versions = ReadOldestVersions();
