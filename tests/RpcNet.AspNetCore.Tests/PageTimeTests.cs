@@ -41,9 +41,13 @@ public sealed class PageTimeTests(Browser browser)
         await Eventually.True(() => cluster.Registry.WorkersWithTags("role=worker").Length == 2, "worker-b is back");
         await using var tab = await browser.OpenAsync(cluster.GetPage("worker-b"));
         var (page, events) = (tab.Page, tab.Page.Locator("#events li"));
-        await Expect(events.Filter(new() { HasText = " joined at " }))
-            .ToContainTextAsync(["worker-b joined", "worker-b joined", "worker-a joined"]);
-        await Expect(events.Filter(new() { HasText = " joined at " })).ToHaveCountAsync(3);
+        var joins = events.Filter(new() { HasText = " joined at " });
+        await Expect(joins).ToHaveCountAsync(3);
+        await Expect(joins.First).ToContainTextAsync("worker-b joined");
+
+        // Members join in the background, so either worker can have been the first.
+        await Expect(joins.Filter(new() { HasText = "worker-b joined" })).ToHaveCountAsync(2);
+        await Expect(joins.Filter(new() { HasText = "worker-a joined" })).ToHaveCountAsync(1);
 
         await events.Filter(new() { HasText = "worker-b joined" }).First.GetByRole(AriaRole.Button).ClickAsync();
         await Expect(page.Locator("#then")).ToContainTextAsync(": 3 members");
