@@ -53,7 +53,7 @@ public sealed class PausedServerTests : IAsyncDisposable
                 {
                     var sendsAfter = pause * random.NextDouble() / 2;
                     var patience = Ms(1) + (pause * random.NextDouble() * 0.49);
-                    calls.Add(_cluster.RunAsync(() => CallAsync(kind, caller, sendsAfter, patience)));
+                    calls.Add(_cluster.RunAsync(() => CallAsync(kind, caller, sendsAfter, patience, pause)));
                     if (caller is Caller.Waits or Caller.WaitsWithoutDeadline)
                     {
                         awaited.Add($"{kind} {caller}");
@@ -170,12 +170,16 @@ public sealed class PausedServerTests : IAsyncDisposable
         await FinishAsync(() => _client.PingAsync().AsTask());
     }
 
-    private async Task CallAsync(RpcMethodKind kind, Caller caller, TimeSpan sendsAfter, TimeSpan patience)
+    private async Task CallAsync(RpcMethodKind kind, Caller caller, TimeSpan sendsAfter, TimeSpan patience, TimeSpan pause)
     {
         await Task.Delay(sendsAfter, _cluster.Time);
 
-        // A server holds a call for half of its timeout at most, and that must cover the jitter.
-        var timeout = new[] { patience, 2.5 * SlowLinks.Jitter }.Max();
+        // A server holds a call for half of its timeout at most, and that must cover the jitter. If the client has dialed
+        // again, a cancellation that was still on the old socket comes a round trip later.
+        var mayDialAgain = pause > Ms(2000);
+        var roundTrip = 2 * (SlowLinks.Latency + SlowLinks.Jitter);
+        var lateness = SlowLinks.Jitter + (mayDialAgain ? roundTrip : TimeSpan.Zero);
+        var timeout = new[] { patience, 2.5 * lateness }.Max();
         var client = _client.WithMetadata(new RpcMetadata { { "name", $"{kind} {caller}" } }).WithTimeout(caller switch
         {
             Caller.TimesOut => timeout,
