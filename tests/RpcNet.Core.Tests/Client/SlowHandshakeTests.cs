@@ -112,7 +112,13 @@ public sealed class SlowHandshakeTests : IAsyncLifetime
         var start = _time.GetUtcNow();
         await Eventually.True(() =>
         {
-            Assert.InRange(Handshakes.Count(static h => !h.Token.IsCancellationRequested), 0, 2);
+            // A dial that was given up is cancelled on the thread pool.
+            // The clock waits for that, so a third dial that stays fails the test.
+            if (Handshakes.Count(static h => !h.Token.IsCancellationRequested) > 2)
+            {
+                return false;
+            }
+
             _time.Advance(TimeSpan.FromSeconds(2.5));
             return Handshakes is [{ Token.IsCancellationRequested: true }, ..];
         });
