@@ -110,6 +110,7 @@ public sealed class SlowHandshakeTests : IAsyncLifetime
     {
         var call = _channel.CreateClient<IProbe>(new RpcCallOptions { WaitForReady = true }).AddAsync(1, 2).AsTask();
         var start = _time.GetUtcNow();
+        await Eventually.True(() => Handshakes.Length == 1);
         await Eventually.True(() =>
         {
             // A dial that was given up is cancelled on the thread pool.
