@@ -83,31 +83,59 @@ internal sealed class InboundStreams(
     private async ValueTask<(long? Type, long LaneId)> ReadStreamTypeAsync(
         ITransportStream stream, FrameReader reader, CancellationToken callsEnded, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, callsEnded);
+        callsEnded.ThrowIfCancellationRequested();
+        using var limit = new CancellationTokenSource();
+        var reading = ReadBeginningAsync(stream, reader, limit.Token);
+
+        // The beginning usually arrives with the stream, and then needs no timer.
+        if (reading.IsCompleted)
+        {
+            return await reading.ConfigureAwait(false);
+        }
+
+        using var onStop = cancellationToken.UnsafeRegister(Cancel, limit);
+        using var onEnd = callsEnded.UnsafeRegister(Cancel, limit);
         using var timer = new PeerTimeout(PauseAllowance.For(transport, pauseTimeout), ServerTimeouts.StreamType, time, limit);
         try
         {
-            var type = await reader.ReadVarIntAsync(limit.Token).ConfigureAwait(false);
+            return await reading.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !callsEnded.IsCancellationRequested)
+        {
+            throw new RpcProtocolException(
+                $"The type of a stream or the SETTINGS did not arrive within {ServerTimeouts.StreamType.TotalSeconds:0} s.",
+                RpcErrorCode.LimitExceeded);
+        }
+
+        static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();
+    }
+
+    private async ValueTask<(long? Type, long LaneId)> ReadBeginningAsync(
+        ITransportStream stream, FrameReader reader, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var type = await reader.ReadVarIntAsync(cancellationToken).ConfigureAwait(false);
             switch (type, stream.CanWrite)
             {
                 case (StreamType.Control, false):
                     return (type, 0);
                 case (StreamType.Lane, false):
-                    var laneId = await reader.ReadVarIntAsync(limit.Token).ConfigureAwait(false)
+                    var laneId = await reader.ReadVarIntAsync(cancellationToken).ConfigureAwait(false)
                         ?? throw new RpcProtocolException("A lane ended before its id.");
 
                     // SETTINGS come on another stream, and they hold the client's limits on responses.
-                    await _parts.Task.WaitAsync(limit.Token).ConfigureAwait(false);
+                    await _parts.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
                     return (type, laneId);
                 case (StreamType.Call, true):
                     reader.MaxPayloadBytes = limits.MessageBytes;
                     reader.Arrivals = memory.Arrivals;
-                    if (!await reader.WaitForHeaderAsync(limit.Token).ConfigureAwait(false))
+                    if (!await reader.WaitForHeaderAsync(cancellationToken).ConfigureAwait(false))
                     {
                         throw new RpcProtocolException("A call's stream ended before its request.");
                     }
 
-                    await _parts.Task.WaitAsync(limit.Token).ConfigureAwait(false);
+                    await _parts.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
                     return (type, 0);
                 default:
                     return (null, 0);
@@ -117,12 +145,6 @@ internal sealed class InboundStreams(
         {
             // The engine has dropped the request. Reading it fails again, and the call is refused as not run.
             return (StreamType.Call, 0);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !callsEnded.IsCancellationRequested)
-        {
-            throw new RpcProtocolException(
-                $"The type of a stream or the SETTINGS did not arrive within {ServerTimeouts.StreamType.TotalSeconds:0} s.",
-                RpcErrorCode.LimitExceeded);
         }
     }
 
