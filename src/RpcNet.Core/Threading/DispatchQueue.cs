@@ -81,9 +81,11 @@ internal sealed class DispatchQueue(TimeProvider? clock = null) : IThreadPoolWor
         }
     }
 
-    internal sealed class Turn(DispatchQueue queue) : INotifyCompletion, IThreadPoolWorkItem
+    internal sealed class Turn(DispatchQueue queue) : INotifyCompletion, IQueuedWork
     {
         private Action? _continuation;
+
+        public DispatchQueue Queue => queue;
 
         public bool IsCompleted { get; private set; }
 
@@ -92,7 +94,7 @@ internal sealed class DispatchQueue(TimeProvider? clock = null) : IThreadPoolWor
         public void OnCompleted(Action continuation)
         {
             _continuation = continuation;
-            queue.EnqueueToPool(this);
+            queue.Enqueue(this);
         }
 
         public void Execute() => _continuation!();

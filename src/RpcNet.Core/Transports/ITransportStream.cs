@@ -40,9 +40,9 @@ public interface ITransportStream : IAsyncDisposable
     ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Lets the engine continue the reader on its own I/O thread after a successful read, which saves a thread switch. The reader must not block
-    /// or run user code before it reads again. After a failure or the end of the stream, the reader continues on another thread. Engines can
-    /// ignore this.
+    /// Lets the engine continue the reader in the middle of its I/O after a successful read. The reader must not block or
+    /// run user code before it reads again. After a failure or the end of the stream, the reader continues where it may
+    /// block. Engines can ignore this.
     /// </summary>
     void AllowInlineReads()
     {
@@ -60,7 +60,7 @@ public interface ITransportStream : IAsyncDisposable
     ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Lets the engine continue the writer on its own I/O thread, with the same conditions as <see cref="AllowInlineReads"/>. Engines can ignore
+    /// Lets the engine continue the writer in the middle of its I/O, with the same conditions as <see cref="AllowInlineReads"/>. Engines can ignore
     /// this.
     /// </summary>
     void AllowInlineWrites()

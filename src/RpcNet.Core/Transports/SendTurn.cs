@@ -3,8 +3,8 @@ using RpcNet.Threading;
 namespace RpcNet.Transports;
 
 /// <summary>
-/// A connection's next send, as a work item of the thread pool. Work that was queued earlier runs first, so what it
-/// writes shares the packets. That work may block, so a timer sends if the pool doesn't. Thread-safe.
+/// A connection's next send, as a work item of the I/O thread or the pool. Work that was queued earlier runs first, so
+/// what it writes shares the packets. That work may block, so a timer sends if the item doesn't. Thread-safe.
 /// </summary>
 internal sealed class SendTurn : IThreadPoolWorkItem
 {
@@ -16,7 +16,7 @@ internal sealed class SendTurn : IThreadPoolWorkItem
     private bool _isQueued;
     private bool _isTimerSet;
 
-    /// <param name="send">Runs on the pool.</param>
+    /// <param name="send">Runs as the work item.</param>
     /// <param name="sendLate">Runs instead, as the callback of a <see cref="LivenessTimer"/>.</param>
     public SendTurn(Action send, Action sendLate, TimeProvider time)
     {
@@ -37,7 +37,10 @@ internal sealed class SendTurn : IThreadPoolWorkItem
             _timer.Set(s_longestWait);
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (!InlineDispatcher.TryAddSend(this))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
     }
 
     public void Execute()

@@ -16,7 +16,7 @@ public sealed class InlineDispatcherTests
     private ThreadUsage _usage;
     private double _spare;
 
-    public InlineDispatcherTests() => _dispatcher = new(_time, () => _usage, () => _spare);
+    public InlineDispatcherTests() => _dispatcher = new(() => new(_time, () => _usage, () => _spare));
 
     [Fact]
     public void TryAdd_OnAnotherThread_Refuses() => Assert.False(InlineDispatcher.TryAdd(Item("a")));
@@ -24,7 +24,7 @@ public sealed class InlineDispatcherTests
     [Fact]
     public async Task Run_ManyItems_SendsInBetween()
     {
-        const int Run = 2 * InlineDispatcher.ItemsPerSend;
+        const int Run = 2 * InlineQueue.ItemsPerSend;
         await OnIoThreadAsync(() =>
         {
             Add(Item("call", () => InlineDispatcher.TryAddSend(Item("send"))));
@@ -50,7 +50,7 @@ public sealed class InlineDispatcherTests
             Add(Item("first", () => Pass(Long, cause)), Item("second"));
             RunOnce();
             RunOnce();
-            while (refused <= InlineDispatcher.Penalty && !InlineDispatcher.TryAdd(Item("later")))
+            while (refused <= InlineQueue.Penalty && !InlineDispatcher.TryAdd(Item("later")))
             {
                 refused++;
             }
@@ -58,7 +58,7 @@ public sealed class InlineDispatcherTests
 
         await Eventually.True(() => _ran.Count == 2);
         Assert.Equal([("first", false), ("second", isSlow)], _ran);
-        Assert.InRange(refused, isSlow ? InlineDispatcher.Penalty - 3 : 0, isSlow ? InlineDispatcher.Penalty : 0);
+        Assert.InRange(refused, isSlow ? InlineQueue.Penalty - 3 : 0, isSlow ? InlineQueue.Penalty : 0);
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class InlineDispatcherTests
         {
             for (var i = 0; i < Learning; i++)
             {
-                Add(Item("call", () => Pass(InlineDispatcher.SharedBacklog / 8, "computes")));
+                Add(Item("call", () => Pass(InlineQueue.SharedBacklog / 8, "computes")));
                 RunOnce();
             }
 
@@ -94,9 +94,9 @@ public sealed class InlineDispatcherTests
     public async Task Run_ItemsWait_ThePoolTakesHeavyOnesAndALongBacklog(double shareOfHeavy, double shareOfBacklog, bool isPassedOn)
     {
         const int Learning = 50;
-        var each = InlineDispatcher.HeavyItem * shareOfHeavy;
-        var backlog = InlineDispatcher.LongestBacklog * shareOfBacklog / each;
-        var count = (int)(Math.Ceiling(InlineDispatcher.LongestRun / each) + (isPassedOn ? Math.Ceiling(backlog) : Math.Floor(backlog)));
+        var each = InlineQueue.HeavyItem * shareOfHeavy;
+        var backlog = InlineQueue.LongestBacklog * shareOfBacklog / each;
+        var count = (int)(Math.Ceiling(InlineQueue.LongestRun / each) + (isPassedOn ? Math.Ceiling(backlog) : Math.Floor(backlog)));
         await OnIoThreadAsync(() =>
         {
             var call = Item("call", () => Pass(each, "computes"));
@@ -137,6 +137,58 @@ public sealed class InlineDispatcherTests
         await running;
         Assert.Equal([("blocks", false), ("send", true), ("waits", true)], _ran.Order());
         Assert.False(_dispatcher.TryRelieve());
+    }
+
+    [Fact]
+    public Task Run_CallsAndStreamsWait_TheyTakeTurnsAndCallsBegin() => OnIoThreadAsync(() =>
+    {
+        Assert.True(InlineDispatcher.TryAddStream(Item("stream")));
+        Add(Item("call"));
+        RunOnce();
+        Assert.Equal([("call", false)], _ran);
+
+        Add(Item("call"));
+        RunOnce();
+        RunOnce();
+        Assert.Equal([("call", false), ("stream", false), ("call", false)], _ran);
+    });
+
+    [Theory]
+    [InlineData("computes")]
+    [InlineData("blocks")]
+    public Task Run_AStreamsItemIsSlow_OnlyStreamsGoToThePool(string cause) => OnIoThreadAsync(() =>
+    {
+        // A large response completes its call from within a stream's item.
+        Assert.True(InlineDispatcher.TryAddStream(Item("stream", () => Add(Item("caller", () => Pass(Long, cause))))));
+        RunOnce();
+
+        Assert.False(InlineDispatcher.TryAddStream(Item("stream")));
+        Assert.True(InlineDispatcher.TryAdd(Item("call")));
+    });
+
+    [Fact]
+    public async Task TryRelieve_WhileAStreamsItemBlocks_TheNextThreadRunsCalls()
+    {
+        using var release = new ManualResetEventSlim();
+        var blocked = OnIoThreadAsync(() =>
+        {
+            InlineDispatcher.TryAddStream(Item("blocks", () => Assert.True(release.Wait(Eventually.Limit) && !InlineDispatcher.TryAdd(Item("nested")))));
+            Assert.False(RunOnce());
+        });
+        await Eventually.True(() => !_ran.IsEmpty);
+
+        await OnIoThreadAsync(() =>
+        {
+            Assert.True(_dispatcher.TryRelieve());
+            Assert.False(_dispatcher.TryRelieve());
+            Assert.False(InlineDispatcher.TryAddStream(Item("stream")));
+            Add(Item("call"));
+            Assert.True(RunOnce());
+        });
+
+        release.Set();
+        await blocked;
+        Assert.Equal([("blocks", false), ("call", false)], _ran);
     }
 
     [Fact]

@@ -20,6 +20,12 @@ public sealed class IoThreadCallTests
     [InlineData("caller", "blocks")]
     [InlineData("caller", "computes")]
     [InlineData("caller", "waits for a call")]
+    [InlineData("stream's handler", "blocks")]
+    [InlineData("large request's handler", "computes")]
+    [InlineData("large response's caller", "blocks")]
+    [InlineData("reader", "blocks")]
+    [InlineData("reader", "computes")]
+    [InlineData("reader", "waits for a call")]
     public async Task CodeOnTheIoThread_HoldsIt_AllKindsOfCallsGoOn(string who, string what)
     {
         await using var fixture = await EngineFixture.StartAsync("Ngtcp2");
@@ -56,6 +62,41 @@ public sealed class IoThreadCallTests
         }
     }
 
+    // Otherwise small calls would wait for the pool, which more such readers can fill.
+    [Theory]
+    [InlineData("reader", "caller")]
+    [InlineData("large response's caller", "caller")]
+    [InlineData("stream's handler", "handler")]
+    [InlineData("large request's handler", "handler")]
+    public async Task StreamsCode_HoldsAThread_SmallCallsStillNeedNoPoolAndMayBlockToo(string first, string second)
+    {
+        await using var fixture = await EngineFixture.StartAsync("Ngtcp2");
+        using var release = new ManualResetEventSlim();
+        List<Task> held = [];
+        try
+        {
+            foreach (var who in (string[])[first, second])
+            {
+                var holding = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                held.Add(OnIoThreadAsync(fixture, who, () =>
+                {
+                    holding.SetResult();
+                    release.Wait();
+                }));
+                await Eventually.Soon(await Eventually.Soon(Task.WhenAny(holding.Task, held[^1])));
+            }
+
+            Assert.Equal("small", await Eventually.Soon(fixture.Client.EchoAsync("small")));
+            Assert.Equal([0, 1, 2], await Eventually.Soon(Eventually.All(fixture.Client.RangeAsync(0, 3))));
+        }
+        finally
+        {
+            release.Set();
+        }
+
+        await Eventually.Soon(Task.WhenAll(held));
+    }
+
     [Theory]
     [InlineData("handler")]
     [InlineData("caller")]
@@ -78,7 +119,7 @@ public sealed class IoThreadCallTests
     }
 
     [Fact]
-    public async Task ServerStops_BothOfItsThreadsEnd()
+    public async Task ServerStops_ItsThreadsEnd()
     {
         HashSet<Thread> threads = [];
         await using (var fixture = await EngineFixture.StartAsync("Ngtcp2"))
@@ -114,6 +155,10 @@ public sealed class IoThreadCallTests
             {
                 await fixture.Client.EchoAsync("hello");
                 Interlocked.Add(ref elsewhere, IsIoThread ? 1 : 0);
+                await foreach (var _ in fixture.Client.RangeAsync(0, 3))
+                {
+                    Interlocked.Add(ref elsewhere, IsIoThread ? 1 : 0);
+                }
             }
         });
 
@@ -133,13 +178,23 @@ public sealed class IoThreadCallTests
         var hasRun = false;
         fixture.Service.OnCall = _ =>
         {
-            RunIf(who == "handler");
+            RunIf(who.EndsWith("handler", StringComparison.Ordinal));
             return default;
         };
         for (var i = 0; i < 100_000 && !Volatile.Read(ref hasRun); i++)
         {
-            await fixture.Client.EchoAsync("hello");
-            RunIf(who == "caller");
+            if (who is "reader" or "stream's handler")
+            {
+                await foreach (var _ in fixture.Client.RangeAsync(0, 3))
+                {
+                    RunIf(who == "reader");
+                }
+            }
+            else
+            {
+                await fixture.Client.EchoAsync(who.StartsWith("large", StringComparison.Ordinal) ? new string('x', 20_000) : "hello");
+                RunIf(who.EndsWith("caller", StringComparison.Ordinal));
+            }
         }
 
         Assert.True(hasRun, $"No {who} ran on an I/O thread.");

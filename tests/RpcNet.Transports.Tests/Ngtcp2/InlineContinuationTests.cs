@@ -1,5 +1,6 @@
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
+/// <summary>Code that continues within the loop's turn, where no standby can take over. IoThreadCallTests has the other code.</summary>
 public sealed class InlineContinuationTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
@@ -9,7 +10,7 @@ public sealed class InlineContinuationTests
     [InlineData(true)]
     public async Task PendingRead_BytesArrive_ResumesOnTheIoThreadOnlyWhereAllowed(bool allowed)
     {
-        await using var pair = await Ngtcp2Pair.StartAsync();
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { InlineShortCalls = false });
         var (sending, receiving) = await OpenAsync(pair).WaitAsync(s_limit);
         if (allowed)
         {
@@ -27,7 +28,7 @@ public sealed class InlineContinuationTests
     [Fact]
     public async Task PendingRead_EndArrives_ResumesOnThePool()
     {
-        await using var pair = await Ngtcp2Pair.StartAsync();
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { InlineShortCalls = false });
         var (sending, receiving) = await OpenAsync(pair).WaitAsync(s_limit);
         receiving.AllowInlineReads();
 
@@ -42,7 +43,7 @@ public sealed class InlineContinuationTests
     [InlineData(true)]
     public async Task PendingWrite_PeerReads_ResumesOnTheIoThreadOnlyWhereAllowed(bool allowed)
     {
-        await using var pair = await Ngtcp2Pair.StartAsync();
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { InlineShortCalls = false });
         var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
         await using var sending = await client.OpenStreamAsync(TransportStreamDirection.Unidirectional);
         if (allowed)

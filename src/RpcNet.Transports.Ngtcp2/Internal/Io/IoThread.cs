@@ -5,10 +5,11 @@ using RpcNet.Transports.Ngtcp2.Internal.Native;
 namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 
 /// <summary>
-/// The thread of a loop, and its standby. The I/O thread runs short calls itself (<see cref="InlineDispatcher"/>). If that takes a
-/// millisecond, the standby continues the loop, and the first thread becomes the standby when it returns.
+/// The thread of a loop, and its standbys. The I/O thread runs short work itself (<see cref="InlineDispatcher"/>). If
+/// that takes a millisecond, a standby continues the loop, and the first thread becomes a standby when it returns. Each
+/// of the dispatcher's two queues can hold one thread, so a loop needs three threads at most.
 /// </summary>
-/// <param name="name">The name of both threads.</param>
+/// <param name="name">The name of all its threads.</param>
 /// <param name="runsCalls">Whether the thread runs calls at all.</param>
 /// <param name="loop">Runs the loop until it ends, or until <see cref="RunCalls"/> returns false. Returns whether it has ended.</param>
 internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> loop)
@@ -18,14 +19,15 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
     // Setting the timer takes as long as a small call, so runs that start within this time share one setting.
     private static readonly TimeSpan Slack = TimeSpan.FromMicroseconds(250);
 
-    // Real threads are watched by the real clock, also when a test controls the loop's.
-    private readonly InlineDispatcher _calls = new(TimeProvider.System, ReadUsage, SpareProcessors.OfProcess.CreateReader());
+    private readonly InlineDispatcher _calls = CreateDispatcher();
     private Action? _watch;
     private long _watchedAt;
     private long _ranAt;
     private TimeSpan _pausesWhenWatched;
     private long _extendedWatch;
     private SafeFileHandle? _timer;
+    private int _threads = 1;
+    private int _standbys;
     private volatile bool _hasEnded;
 
     /// <summary>Whether <see cref="RunCalls"/> has something to do.</summary>
@@ -33,10 +35,10 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
 
     public void Start() => StartThread(isStandby: false);
 
-    /// <summary>Runs the calls that have arrived. Returns false if the other thread has taken over the loop meanwhile.</summary>
+    /// <summary>Runs the calls that have arrived. Returns false if another thread has taken over the loop meanwhile.</summary>
     public bool RunCalls()
     {
-        if (_timer is null && !TryStartStandby())
+        if (Volatile.Read(ref _standbys) == 0 && !TryStartStandby())
         {
             _calls.PassToPool();
             return true;
@@ -57,6 +59,13 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
         }
 
         return true;
+    }
+
+    private static InlineDispatcher CreateDispatcher()
+    {
+        // Real threads are watched by the real clock, also when a test controls the loop's.
+        var findSpareProcessors = SpareProcessors.OfProcess.CreateReader();
+        return new(() => new InlineQueue(TimeProvider.System, ReadUsage, findSpareProcessors));
     }
 
     private static ThreadUsage ReadUsage()
@@ -87,22 +96,26 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
     /// <summary>Fails when the process has no descriptor or thread left, which mustn't end the connections that it has.</summary>
     private bool TryStartStandby()
     {
-        var timer = LibC.TimerCreate(LibC.ClockMonotonic, LibC.TimerCloseOnExec);
-        if (timer < 0)
+        if (_timer is null)
         {
-            return false;
+            var timer = LibC.TimerCreate(LibC.ClockMonotonic, LibC.TimerCloseOnExec);
+            if (timer < 0)
+            {
+                return false;
+            }
+
+            _timer = new SafeFileHandle(timer, ownsHandle: true);
         }
 
-        _timer = new SafeFileHandle(timer, ownsHandle: true);
         try
         {
             StartThread(isStandby: true);
+            Interlocked.Increment(ref _threads);
+            Interlocked.Increment(ref _standbys);
             return true;
         }
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
-            _timer.Dispose();
-            _timer = null;
             return false;
         }
     }
@@ -118,26 +131,27 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
         {
             if (loop())
             {
-                EndStandby();
-                return;
+                _calls.PassToPool();
+                break;
             }
+
+            Interlocked.Increment(ref _standbys);
         }
 
-        lock (_calls)
-        {
-            _timer!.Dispose();
-        }
+        End();
     }
 
-    private void EndStandby()
+    /// <summary>Each thread that ends wakes a standby, and the last one closes the timer.</summary>
+    private void End()
     {
-        _calls.PassToPool();
-
-        // The standby closes the timer, but not before it was set.
         lock (_calls)
         {
             _hasEnded = true;
-            if (_timer is not null)
+            if (Interlocked.Decrement(ref _threads) == 0)
+            {
+                _timer?.Dispose();
+            }
+            else
             {
                 SetTimer(TimeSpan.FromTicks(1));
             }
@@ -152,6 +166,7 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
             ulong expirations;
             if (LibC.Read((int)_timer!.DangerousGetHandle(), &expirations, sizeof(ulong)) > 0 && !TryExtend() && _calls.TryRelieve())
             {
+                Interlocked.Decrement(ref _standbys);
                 return true;
             }
         }
