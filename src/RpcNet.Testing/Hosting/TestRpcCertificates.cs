@@ -18,13 +18,22 @@ internal sealed class TestRpcCertificates : IRpcCertificates
     public string? ClusterTargetHost => Name;
 
     public PeerCertificateValidator ValidateServer { get; } =
-        context => TestCertificates.Shared.Trust(context with { TargetHost = context.TargetHost is null ? null : Name });
+        context => Validate(context with { TargetHost = context.TargetHost is null ? null : Name });
 
-    public PeerCertificateValidator? ValidateClient => TestCertificates.Shared.Trust;
+    public PeerCertificateValidator? ValidateClient => Validate;
 
-    public PeerCertificateValidator ValidateMember => TestCertificates.Shared.Trust;
+    public PeerCertificateValidator ValidateMember => Validate;
 
     public TlsIdentity? GetServerIdentity(string? serverName) => TestCertificates.Shared.Server;
 
     public ValueTask LoadAsync(bool serves, bool member, CancellationToken cancellationToken) => default;
+
+    /// <summary>Each pair of members connects, so building a chain each time would take much of a large test.</summary>
+    private static string? Validate(PeerCertificateContext context)
+    {
+        var shared = TestCertificates.Shared;
+        var expected = context.TargetHost is null ? shared.Client : shared.Server;
+        var isExpected = context.Certificate.RawDataMemory.Span.SequenceEqual(expected.Certificate.RawDataMemory.Span);
+        return isExpected && context.TargetHost is null or Name ? null : shared.Trust(context);
+    }
 }
