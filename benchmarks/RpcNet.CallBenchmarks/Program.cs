@@ -14,10 +14,11 @@ const string Help = """
       --systems NAMES              rpcnet,grpc,http2,signalr,streamjsonrpc,orleans,bare (default: all; rpcnet and bare mean every
                                    engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope;
                                    rpcnet-grpc: grpc's code on RpcNet; rpcnet-json, minimal-api: JSON over HTTP;
-                                   rpcnet-keys: orders with [Key] on their members; rpcnet-bbr: ngtcp2 with BBR
+                                   rpcnet-keys: orders with [Key] on their members; rpcnet-bbr: ngtcp2 with BBR;
+                                   rpcnet-gateway, grpc-gateway: a gRPC front end that forwards to a worker
       --scenarios NAMES            default: loopback; --help-scenarios lists them; groups: everyday, machine, payloads, streams, loopback, all,
                                    and paths: rpcnet and grpc over paths with delay and loss, in windows of 10 s or more
-                                   and patterns: rpcnet and grpc as ordinary applications, with default settings and mutual TLS
+                                   and patterns: rpcnet, grpc and bare/SslStream as ordinary applications, with default settings and mutual TLS
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)
       --seconds S                  measured time of a window (default 2)
       --rounds N                   windows of each system in each scenario; results are medians (default 3)

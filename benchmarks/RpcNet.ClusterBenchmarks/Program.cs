@@ -3,6 +3,7 @@ using RpcNet.ClusterBenchmarks.Agents;
 using RpcNet.ClusterBenchmarks.Balancing;
 using RpcNet.ClusterBenchmarks.Caches;
 using RpcNet.ClusterBenchmarks.Failover;
+using RpcNet.ClusterBenchmarks.Interfaces;
 using RpcNet.ClusterBenchmarks.Models;
 using RpcNet.ClusterBenchmarks.Watching;
 #endif
@@ -17,6 +18,8 @@ const string Usage = """
       caches      cache invalidation, beside Redis; needs redis-server
       models      the time to a model's first word
       watching    what the counts and lists for operators add to a call
+      interfaces  a call with a filter and a token, and a topic's message, beside a plain call
+      tests       the time that a test cluster takes
       start       the start of a host, and idle members
     """;
 
@@ -35,6 +38,10 @@ switch (args)
         return await ModelsCommand.RunAsync();
     case ["watching"]:
         return await WatchingCommand.RunAsync();
+    case ["interfaces"]:
+        return await InterfacesCommand.RunAsync();
+    case ["tests"]:
+        return await TestClusterCommand.RunAsync();
 #endif
     case ["start", .. var rest]:
         return await StartCommand.RunAsync(rest);

@@ -34,6 +34,7 @@ internal static class ApplicationProcess
         // Where ngtcp2 loads, it's what the default chooses.
         ["rpcnet", "Ngtcp2"] => new RpcNetApplication(engine: null),
         ["rpcnet", var engine] => new RpcNetApplication(engine),
+        ["bare", _] => new BareApplication(),
 #if PEER_GRPC
         ["grpc", _] => new GrpcApplication(),
 #endif

@@ -38,6 +38,7 @@ internal sealed record LoadSystem(
     public bool HasApplication { get; init; }
 
     public bool CanRun(Scenario scenario) => (scenario.Kind == WorkKind.Pattern ? HasApplication : Kinds.Contains(scenario.Kind))
+        && (scenario.Pattern != Patterns.Pattern.Quiet || Name != "bare")
         && (Build is null || Build.Knows(scenario))
         && (!scenario.HasManyConnections || CreateChannels is not null)
         && (scenario.Servers == 1 || CreateBalancingClient is not null)
@@ -96,6 +97,10 @@ internal sealed record LoadSystem(
                 () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a) { UsesKeys = true }),
             new("bare", e.Name, BareKinds, e.Unavailable, () => new BareLoadServer(e.Create()), a => new BareLoadClient(e.Create(), a)),
         }).OrderByDescending(static s => s.Name, StringComparer.Ordinal),
+        new("bare", "SslStream", [], null, static () => throw new NotSupportedException(), static _ => throw new NotSupportedException())
+        {
+            HasApplication = true,
+        },
         new(
             "rpcnet-bbr", "Ngtcp2", AllKinds, Ngtcp2Transport.UnsupportedReason,
             static () => new RpcNetLoadServer(CreateBbrEngine()), static a => new RpcNetLoadClient(CreateBbrEngine(), a)),
@@ -111,6 +116,8 @@ internal sealed record LoadSystem(
             }),
         .. Engines.Select(static e => new LoadSystem(
             "rpcnet-grpc", e.Name, GrpcOnRpcNetKinds, e.Unavailable, () => new GrpcOnRpcNetServer(e.Create()), a => new GrpcOnRpcNetClient(e.Create(), a))),
+        Gateway("rpcnet-gateway", usesRpcNet: true),
+        Gateway("grpc-gateway", usesRpcNet: false),
         new("http2", "HTTP/2-connections", [WorkKind.Unary], null, static () => new Http2LoadServer(), static a => new Http2LoadClient(a)),
 #else
         Missing("grpc", "HTTP/2"),
@@ -143,6 +150,12 @@ internal sealed record LoadSystem(
         ("SystemNetQuic", SystemNetQuicTransport.UnsupportedReason, static () => new SystemNetQuicTransport()),
         ("Tcp", TcpTransport.UnsupportedReason, static () => new TcpTransport()),
     ];
+
+#if PEER_GRPC
+    private static LoadSystem Gateway(string name, bool usesRpcNet) => new(
+        name, "HTTP/2", [WorkKind.Unary, WorkKind.Order], Ngtcp2Transport.UnsupportedReason,
+        () => new GatewayLoadServer(usesRpcNet), static a => new GrpcLoadClient(GrpcConfiguration.All[0], a));
+#endif
 
     private static Ngtcp2Transport CreateBbrEngine() => new(new() { CongestionControl = Ngtcp2CongestionControl.Bbr });
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -25,9 +24,9 @@ internal sealed class GrpcApplication : IApplication
         Configure(builder.Logging);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
         {
-            var trust = LoadTrust(certificates);
+            var trust = CertificateFolder.LoadTrust(certificates);
             listen.Protocols = HttpProtocols.Http2;
-            listen.UseHttps(LoadIdentity(certificates), https =>
+            listen.UseHttps(CertificateFolder.LoadIdentity(certificates), https =>
             {
                 https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
                 https.OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = trust;
@@ -46,7 +45,7 @@ internal sealed class GrpcApplication : IApplication
         Configure(builder.Logging);
         var host = builder.Build();
         await host.StartAsync();
-        var (identity, trust) = (LoadIdentity(certificates), LoadTrust(certificates));
+        var (identity, trust) = (CertificateFolder.LoadIdentity(certificates), CertificateFolder.LoadTrust(certificates));
         return new GrpcPatternClient(host, () => GrpcChannel.ForAddress($"https://127.0.0.1:{port}", new GrpcChannelOptions
         {
             DisposeHttpClient = true,
@@ -64,16 +63,6 @@ internal sealed class GrpcApplication : IApplication
 
     private static void Configure(ILoggingBuilder logging) =>
         logging.SetMinimumLevel(LogLevel.Warning).AddConsole(static c => c.LogToStandardErrorThreshold = LogLevel.Trace);
-
-    private static X509Certificate2 LoadIdentity(string folder) =>
-        X509Certificate2.CreateFromPemFile(Path.Combine(folder, "tls.crt"), Path.Combine(folder, "tls.key"));
-
-    private static X509ChainPolicy LoadTrust(string folder) => new()
-    {
-        TrustMode = X509ChainTrustMode.CustomRootTrust,
-        CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(Path.Combine(folder, "ca.crt")) },
-        RevocationMode = X509RevocationMode.NoCheck,
-    };
 
     internal sealed class Service : PatternService.PatternServiceBase
     {

@@ -8,7 +8,7 @@ namespace RpcNet.CallBenchmarks.Systems;
 /// <summary>The loops of the generated gRPC client, on whichever channel.</summary>
 internal abstract class GrpcCaller : LoadClient
 {
-    protected Echo.EchoClient Client { get; init; } = null!;
+    public Echo.EchoClient Client { get; protected init; } = null!;
 
     public override async Task CallAsync(byte[] payload, int worker, Workload workload)
     {

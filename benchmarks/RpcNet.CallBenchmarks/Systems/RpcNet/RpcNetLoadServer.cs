@@ -77,27 +77,4 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
         listener.Start();
         return listener;
     }
-
-    private sealed class LoadCertificates(X509Certificate2 identity) : IRpcCertificates
-    {
-        private readonly TlsIdentity _identity = new(identity);
-
-        public TlsIdentity? ClientIdentity => null;
-
-        public TlsIdentity? ClusterIdentity => null;
-
-        public bool AllowAnonymousCluster => false;
-
-        public string? ClusterTargetHost => null;
-
-        public PeerCertificateValidator ValidateServer => static _ => "this process calls no server";
-
-        public PeerCertificateValidator? ValidateClient => null;
-
-        public PeerCertificateValidator ValidateMember => static _ => "this process has no cluster";
-
-        public TlsIdentity? GetServerIdentity(string? serverName) => _identity;
-
-        public ValueTask LoadAsync(bool serves, bool member, CancellationToken cancellationToken) => ValueTask.CompletedTask;
-    }
 }
