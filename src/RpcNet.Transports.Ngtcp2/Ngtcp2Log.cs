@@ -39,7 +39,7 @@ internal static partial class Ngtcp2Log
     [LoggerMessage(3221, LogLevel.Information, "The connection with {RemoteEndPoint} needs to be replaced: {Reason}.")]
     public static partial void StreamsLost(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 
-    [LoggerMessage(3222, LogLevel.Information, "The number of I/O threads is limited to {Threads} while this load lasts: {Reason}")]
+    [LoggerMessage(3222, LogLevel.Information, "The number of I/O threads is limited to {Threads}: {Reason}")]
     public static partial void ThreadsUnavailable(ILogger logger, int threads, string reason);
 
     [LoggerMessage(3207, LogLevel.Warning, "{Count} more handshakes failed on {LocalEndPoint} within a second and were not logged.")]

@@ -40,14 +40,17 @@ public enum Ngtcp2RetryPolicy
 /// <summary>The settings of the ngtcp2 engine, in addition to those of each listener and connection.</summary>
 public sealed class Ngtcp2TransportOptions
 {
+    // An idle process pays for each thread, and a busy thread shares its handlers with the pool.
+    private const int MaxDefaultThreads = 8;
+
     /// <summary>The congestion control of every connection.</summary>
     /// <value>Default <see cref="Ngtcp2CongestionControl.Auto"/>.</value>
     [KnownValue]
     public Ngtcp2CongestionControl CongestionControl { get; init; }
 
     /// <summary>
-    /// The number of I/O threads of each listener, and of all outgoing connections together. With 0, one thread
-    /// grows under load to one for each processor. With another number, each connection stays on its thread, and
+    /// The number of I/O threads of each listener, and of all outgoing connections together. 0 means one for each
+    /// processor, and at most 8. A connection stays on its thread. With another number than 0,
     /// <see cref="MaxHalfOpenConnections"/> and <see cref="RetryThreshold"/> count once for each thread.
     /// </summary>
     /// <value>Default 0; 0 … 64.</value>
@@ -64,7 +67,7 @@ public sealed class Ngtcp2TransportOptions
     public TimeSpan BusyPoll { get; init; } = TimeSpan.FromMicroseconds(50);
 
     /// <summary>
-    /// Whether an I/O thread runs the handlers of small unary calls, and the code that awaits their answers, as long as they're short.
+    /// Whether an I/O thread runs handlers, and the code that awaits answers and items, as long as they're short.
     /// Such code may still block: another thread then takes over within a millisecond. If false, it always runs on the thread pool.
     /// </summary>
     /// <value>Default true.</value>
@@ -162,13 +165,8 @@ public sealed class Ngtcp2TransportOptions
     /// <summary>The number of processors that the threads can use.</summary>
     internal int Processors { get; init; } = Environment.ProcessorCount;
 
-    /// <summary>False for tests that move the connections themselves.</summary>
-    internal bool Balances { get; init; } = true;
-
-    internal int MaxIoThreads => IoThreads == 0 ? Processors : IoThreads;
-
-    /// <summary>Whether the number of I/O threads changes with the load.</summary>
-    internal bool FollowsLoad => IoThreads == 0 && Processors > 1;
+    /// <summary>The number of I/O threads of a listener, and the limit for outgoing connections.</summary>
+    internal int ThreadCount => IoThreads == 0 ? Math.Min(Processors, MaxDefaultThreads) : IoThreads;
 
     internal int NativeCongestionControl => CongestionControl switch
     {

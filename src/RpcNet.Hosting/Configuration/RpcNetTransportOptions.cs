@@ -70,15 +70,15 @@ public sealed class RpcNetTransportOptions
     public int StreamReceiveWindow { get; set; } = 1 << 20;
 
     /// <summary>
-    /// I/O threads of each listener, and again of all outgoing connections together. With 0, one thread grows under load to
-    /// one for each processor. Set another number to fix it. Only the ngtcp2 engine has it.
+    /// I/O threads of each listener, and again of all outgoing connections together. 0 means one for each processor,
+    /// and at most 8. Only the ngtcp2 engine has it.
     /// </summary>
     /// <value>0 … 64; default 0.</value>
     [AllowedRange(0, 64)]
     public int IoThreads { get; set; }
 
     /// <summary>
-    /// Whether ngtcp2's I/O threads run the handlers of small unary calls, and the code that awaits their answers, as long as they're short.
+    /// Whether ngtcp2's I/O threads run handlers, and the code that awaits answers and items, as long as they're short.
     /// Turn it off for code that has to run on the thread pool, as it always does with the other engines.
     /// </summary>
     /// <value>Default true.</value>

@@ -12,7 +12,7 @@ public sealed class IoThreadsSettingTests
     [InlineData("IoThreads", "0", 0)]
     [InlineData("IoThreads", "1", 1)]
     [InlineData("IoThreads", "4", 4)]
-    public void Threads_FollowTheLoad_UnlessANumberIsSet(string key, string value, int threads)
+    public void Threads_AreLeftToTheEngine_UnlessANumberIsSet(string key, string value, int threads)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Configuration[$"RpcNet:Transport:{key}"] = value;

@@ -63,7 +63,7 @@ internal sealed class Ngtcp2IdleClock(AheadClock clock, CancellationToken limit)
     private static Task RunOnLoopAsync(Connection connection, Action action)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.Shard.Post(() =>
+        connection.Loop.Post(() =>
         {
             if (connection.IsLive)
             {

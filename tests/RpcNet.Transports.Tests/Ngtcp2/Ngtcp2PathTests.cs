@@ -263,7 +263,7 @@ public sealed class Ngtcp2PathTests
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var native = (Connection)connection;
-        native.Shard.Post(() => answer.SetResult(question(native)));
+        native.Loop.Post(() => answer.SetResult(question(native)));
         return answer.Task.WaitAsync(s_limit);
     }
 
@@ -285,7 +285,7 @@ public sealed class Ngtcp2PathTests
             _toClient = UdpSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0), new Sink(this, fromClient: true), options);
             _toTarget = UdpSocket.Connect(target, new Sink(this, fromClient: false), options);
             EndPoint = _toClient.Local.ToEndPoint();
-            _loop = new EndpointLoop("ecn relay", options, NullLogger.Instance, new(TimeProvider.System), _ => _stop) { Chunks = new() };
+            _loop = new EndpointLoop("ecn relay", options, NullLogger.Instance, new(TimeProvider.System), () => _stop) { Index = 0, Chunks = new() };
             _loop.Post(() =>
             {
                 _loop.AddSocket(_toClient);

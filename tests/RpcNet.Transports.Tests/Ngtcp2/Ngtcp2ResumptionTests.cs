@@ -240,7 +240,7 @@ public sealed class Ngtcp2ResumptionTests
     {
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var native = (Connection)connection;
-        native.Shard.Post(() => answer.SetResult(native.Handshake.HasSession));
+        native.Loop.Post(() => answer.SetResult(native.Handshake.HasSession));
         return answer.Task.WaitAsync(s_limit);
     }
 }

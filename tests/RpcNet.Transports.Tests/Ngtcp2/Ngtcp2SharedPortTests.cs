@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using static RpcNet.Transports.Tests.Ngtcp2.ShardShuffler;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
@@ -33,17 +32,9 @@ public sealed class Ngtcp2SharedPortTests
     [InlineData(16, "::")]
     public async Task Address_OnAnyNumberOfThreads_IsInUseUntilTheListenerEnds(int ioThreads, string address)
     {
-        await using var pair = await StartOnSeveralThreadsAsync(ioThreads, address);
+        await using var pair = await SeveralThreads.StartAsync(ioThreads, address);
         var port = pair.Listener.LocalEndPoint.Port;
         await AssertOwnsAddressAsync(pair);
-        if (ioThreads == 0)
-        {
-            await PortOf(pair).Loops.GatherAsync();
-            await AssertOwnsAddressAsync(pair);
-            Shuffle(PortOf(pair).Loops, new Random(2));
-            await SettleAsync(PortOf(pair).Loops);
-            await AssertOwnsAddressAsync(pair);
-        }
 
         await pair.Listener.DisposeAsync();
         await Eventually.True(() => new Rival(address).TryBind(port, []));
@@ -69,10 +60,10 @@ public sealed class Ngtcp2SharedPortTests
         var loopback = endPoint.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback;
         var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(new IPEndPoint(loopback, endPoint.Port)));
         await Ngtcp2PacketTests.EchoAsync(client, server);
-        Assert.Equal(0, PortOf(pair).ForwardedPackets);
+        Assert.Equal(0, SeveralThreads.PortOf(pair).ForwardedPackets);
         await client.DisposeAsync();
         await server.DisposeAsync();
-        await Eventually.True(() => PortOf(pair).Shards.All(static shard => shard.Members.Count == 0));
+        await Eventually.True(() => SeveralThreads.PortOf(pair).Loops.All.All(static loop => loop.Members.Count == 0));
     }
 
     private static IEnumerable<Rival> RivalsOf(IPAddress address)

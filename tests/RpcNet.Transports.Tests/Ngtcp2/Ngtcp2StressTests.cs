@@ -106,7 +106,7 @@ public sealed class Ngtcp2StressTests
         RpcNet.Transports.Ngtcp2.Internal.Connections.Connection connection, Func<RpcNet.Transports.Ngtcp2.Internal.Connections.Connection, T> question)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.Shard.Post(() => answer.SetResult(question(connection)));
+        connection.Loop.Post(() => answer.SetResult(question(connection)));
         return answer.Task.WaitAsync(s_limit);
     }
 

@@ -32,6 +32,104 @@ public sealed class Ngtcp2ThreadsTests
         Assert.True(servers.Count >= 2, "the kernel gave forty clients to one thread");
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 3)]
+    [InlineData(64, 8)]
+    public async Task Threads_ByDefault_AreOneForEachProcessorUpToALimit(int processors, int expected)
+    {
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { Processors = processors });
+        for (var connections = 1; connections <= expected + 2; connections++)
+        {
+            await pair.ConnectAsync().WaitAsync(s_limit);
+            Assert.Equal(Math.Min(connections, expected), pair.Transport.ClientLoops!.All.Count);
+        }
+
+        Assert.Equal(expected, SeveralThreads.PortOf(pair).Loops.All.Count);
+    }
+
+    [Theory]
+    [InlineData(0, "127.0.0.1")]
+    [InlineData(0, "0.0.0.0")]
+    [InlineData(0, "::")]
+    [InlineData(4, "127.0.0.1")]
+    [InlineData(4, "::")]
+    public async Task Packets_AfterRebindingOrMigration_ArriveOnTheirConnectionsThread(int ioThreads, string address)
+    {
+        await using var pair = await SeveralThreads.StartAsync(ioThreads, address);
+        var target = new IPEndPoint(IPAddress.Loopback, pair.Listener.LocalEndPoint.Port);
+        await using var proxy = new UdpFaultProxy(target);
+        var rebound = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(proxy.EndPoint));
+        var migrated = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(target));
+        var client = (Connection)migrated.Client;
+        for (var i = 0; i < 3; i++)
+        {
+            var (first, second) = (rebound.Server.RemoteEndPoint, migrated.Server.RemoteEndPoint);
+            await EchoBothAsync();
+            proxy.Rebind();
+            client.Loop.Post(() => client.Path.Migrate());
+            await EchoBothAsync();
+            await Eventually.True(() => !rebound.Server.RemoteEndPoint.Equals(first) && !migrated.Server.RemoteEndPoint.Equals(second));
+        }
+
+        Assert.Equal(0, SeveralThreads.PortOf(pair).ForwardedPackets);
+
+        Task EchoBothAsync() => Task.WhenAll(
+            Ngtcp2PacketTests.EchoAsync(rebound.Client, rebound.Server), Ngtcp2PacketTests.EchoAsync(migrated.Client, migrated.Server));
+    }
+
+    [Fact]
+    public async Task Packets_OnTheWrongThread_AreForwardedUpToALimit()
+    {
+        const int Limit = 100_000;
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { IoThreads = 2, SocketBufferSize = Limit });
+        var port = SeveralThreads.PortOf(pair);
+        var busy = port.Loops.All[1];
+        Assert.True(busy.ListeningSocket!.TrySetSteering(PacketSteering.Compile(shards: 1)));
+
+        // A connection's first ID is random, and picks its thread.
+        Connection? server = null;
+        for (var i = 0; i < 64 && server?.Loop != busy; i++)
+        {
+            var ends = await pair.ConnectAsync().WaitAsync(Eventually.Limit);
+            await Ngtcp2PacketTests.EchoAsync(ends.Client, ends.Server);
+            server = (Connection)ends.Server;
+        }
+
+        Assert.NotEqual(0, port.ForwardedPackets);
+
+        var release = new TaskCompletionSource();
+        busy.Post(() => release.Task.Wait(Eventually.Limit));
+        using var sender = new UdpClient();
+        byte[] packet = [0x40, 1, .. new byte[1000]];
+        var roundsWhenFull = 0;
+        await Eventually.True(() =>
+        {
+            for (var i = 0; i < 50; i++)
+            {
+                sender.Send(packet, port.LocalEndPoint);
+            }
+
+            return port.PendingBytes >= Limit && ++roundsWhenFull == 5;
+        });
+        var pending = port.PendingBytes;
+        release.SetResult();
+
+        Assert.InRange(pending, Limit, Limit + 5000);
+        await Eventually.True(() => port.PendingBytes == 0);
+    }
+
+    [Theory]
+    [InlineData(0, 10)]
+    [InlineData(1, 10)]
+    [InlineData(4, 40)]
+    public void HandshakeLimit_GrowsOnlyWithStatedThreads(int ioThreads, int expected)
+    {
+        var limits = new HandshakeLimits(
+            new() { IoThreads = ioThreads, Processors = 16, MaxHalfOpenConnections = 10 }, new LoopClock(TimeProvider.System));
+        Assert.Equal(expected, Enumerable.Range(0, 200).Count(_ => limits.TryBegin(provenAddress: null)));
+    }
+
     [Fact]
     public async Task Listener_Disposed_PortIsFreeAndAnotherTakesIt()
     {

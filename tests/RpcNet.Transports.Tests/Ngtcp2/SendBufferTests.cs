@@ -13,7 +13,7 @@ public sealed unsafe class SendBufferTests
     public void Gather_LargestPacket_IsInAsManyChunksAsLibngtcp2Frees(int alreadySent)
     {
         var chunks = new ChunkPool();
-        var pool = new ChunkAccount(() => chunks, MemoryBudget.Create(stated: null));
+        var pool = new ChunkAccount(chunks, MemoryBudget.Create(stated: null));
         var buffer = default(SendBuffer);
         buffer.Append(new byte[alreadySent + (2 * SendBuffer.MaxPayload)], pool);
         buffer.MarkSent(alreadySent);
@@ -30,7 +30,7 @@ public sealed unsafe class SendBufferTests
     {
         var random = new Random(5);
         var chunks = new ChunkPool();
-        var pool = new ChunkAccount(() => chunks, MemoryBudget.Create(stated: null));
+        var pool = new ChunkAccount(chunks, MemoryBudget.Create(stated: null));
         var buffer = default(SendBuffer);
         var written = new List<byte>();
         var sent = new List<(nint Address, byte Value)>();

@@ -3,15 +3,15 @@ using RpcNet.Memory;
 namespace RpcNet.Transports.Ngtcp2.Internal.Buffers;
 
 /// <summary>Rents the chunks of one connection, and counts them against the memory budget until it's disposed.</summary>
-/// <param name="pool">Returns the pool of the connection's current loop. A chunk may go back to another pool than it came from.</param>
+/// <param name="pool">The pool of the connection's loop.</param>
 /// <param name="budget">The memory budget.</param>
-internal sealed class ChunkAccount(Func<ChunkPool> pool, MemoryBudget budget) : IDisposable
+internal sealed class ChunkAccount(ChunkPool pool, MemoryBudget budget) : IDisposable
 {
     public MemoryAccount Memory { get; } = new(budget);
 
     public Chunk Rent()
     {
-        var chunk = pool().Rent();
+        var chunk = pool.Rent();
         Memory.Add(Chunk.Size);
         return chunk;
     }
@@ -19,7 +19,7 @@ internal sealed class ChunkAccount(Func<ChunkPool> pool, MemoryBudget budget) : 
     public void Return(Chunk chunk)
     {
         Memory.Add(-Chunk.Size);
-        pool().Return(chunk);
+        pool.Return(chunk);
     }
 
     public void Dispose() => Memory.Dispose();

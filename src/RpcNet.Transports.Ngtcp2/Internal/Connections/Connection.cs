@@ -29,24 +29,24 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     private bool _isHalfOpen;
 
     public Connection(
-        Shard shard, UdpSocket? socket, ConnectionOwner owner, TransportConnectionOptions options, in SockAddr local,
+        EndpointLoop loop, UdpSocket? socket, ConnectionOwner owner, TransportConnectionOptions options, in SockAddr local,
         in SockAddr remote, string? targetHost)
-        : base(shard)
+        : base(loop)
     {
         Options = options;
         IsServer = options is TransportListenerOptions;
         Owner = owner;
         _isHalfOpen = IsServer;
-        Native = new NativeConnection(shard);
+        Native = new NativeConnection(loop);
         Path = new ConnectionPath(this, owner, socket, in local, in remote);
         MaxPayload = Loop.Options.MaxUdpPayloadSizeTo(RemoteEndPoint.Address);
         Handshake = new Handshake(this, owner, targetHost);
         Closer = new ConnectionCloser(this);
         LocalIds = new LocalConnectionIds(this, owner);
         PeerIds = new PeerConnectionIds(Native);
-        Chunks = new ChunkAccount(() => Loop.Chunks, options.Memory);
-        FlowControl = new FlowControl(shard, Native, options, Chunks.Memory);
-        Scheduler = new SendScheduler(shard, Native);
+        Chunks = new ChunkAccount(loop.Chunks, options.Memory);
+        FlowControl = new FlowControl(loop, Native, options, Chunks.Memory);
+        Scheduler = new SendScheduler(loop, Native);
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);
         KeepAlive = new KeepAlive(this);
@@ -57,8 +57,6 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     }
 
     public ConnectionOwner Owner { get; }
-
-    public override UdpSocket? OwnSocket => Path.OwnSocket;
 
     public ChunkAccount Chunks { get; }
 
@@ -368,7 +366,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         if (!IsServer && Handshake.IsPeerAccepted)
         {
             // Not now: the connection may not be used before the callback returns.
-            Shard.Post(Establish);
+            Loop.Post(Establish);
         }
     }
 
@@ -449,7 +447,6 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             KeepAlive.EndStall();
         }
 
-        Shard.Packets++;
         Sender.OnReceived(length);
         Handshake.FreeSessionIfDone();
         Streams.ReportStopped();

@@ -6,7 +6,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// The time that libngtcp2 is told, in nanoseconds. It leaves out this process's pauses and the peer's silences. The library would take one for a round trip, and
 /// pace and retransmit that slowly afterwards. I/O thread only.
 /// </summary>
-internal sealed class ConnectionClock(Shard shard)
+internal sealed class ConnectionClock(EndpointLoop loop)
 {
     private ulong _readAt;
     private ulong _now;
@@ -21,7 +21,7 @@ internal sealed class ConnectionClock(Shard shard)
     {
         get
         {
-            var step = shard.Loop.Now - _readAt;
+            var step = loop.Now - _readAt;
             _readAt += step;
             return _now += IsStopped ? 0 : Math.Min(step, LongestStep);
         }

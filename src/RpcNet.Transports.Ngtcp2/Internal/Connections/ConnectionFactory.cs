@@ -21,11 +21,11 @@ internal static unsafe class ConnectionFactory
 
     /// <summary>Starts a client's handshake.</summary>
     public static Connection Connect(
-        Shard shard, UdpSocket socket, ConnectionOwner owner, ResumptionCache cache, TransportConnectOptions options,
+        EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, ResumptionCache cache, TransportConnectOptions options,
         in SockAddr remote, string targetHost)
     {
-        shard.Loop.AssertOwned();
-        var connection = new Connection(shard, socket, owner, options, in socket.Local, in remote, targetHost);
+        loop.AssertOwned();
+        var connection = new Connection(loop, socket, owner, options, in socket.Local, in remote, targetHost);
         NgCid dcid, scid;
         ConnectionIds.Fill(&dcid, ConnectionIds.Length);
         ConnectionIds.Fill(&scid, ConnectionIds.Length);
@@ -51,12 +51,12 @@ internal static unsafe class ConnectionFactory
             connection.Start(session, &dcid, &scid, NgApi.ProtocolVersion1, &settings, &parameters);
         }
 
-        shard.Loop.ScheduleWrite(connection);
+        loop.ScheduleWrite(connection);
         return connection;
     }
 
     /// <summary>Creates a listener's connection. The caller then passes the client's packet to <see cref="Connection.Receive"/>.</summary>
-    /// <param name="shard">The shard of the packet.</param>
+    /// <param name="loop">The loop of the packet.</param>
     /// <param name="owner">The listener.</param>
     /// <param name="ticketKeys">What session tickets are encrypted with; null issues none.</param>
     /// <param name="options">The listener's options.</param>
@@ -66,11 +66,11 @@ internal static unsafe class ConnectionFactory
     /// <param name="proof">How the client has proved its address.</param>
     /// <param name="originalDcid">The connection ID that the client chose before a Retry.</param>
     public static Connection Accept(
-        Shard shard, ConnectionOwner owner, TicketKeys? ticketKeys, TransportListenerOptions options,
+        EndpointLoop loop, ConnectionOwner owner, TicketKeys? ticketKeys, TransportListenerOptions options,
         in SockAddr local, in SockAddr remote, NgPacketHeader* header, AddressProof proof, NgCid* originalDcid)
     {
-        shard.Loop.AssertOwned();
-        var connection = new Connection(shard, socket: null, owner, options, in local, in remote, targetHost: null) { Proof = proof };
+        loop.AssertOwned();
+        var connection = new Connection(loop, socket: null, owner, options, in local, in remote, targetHost: null) { Proof = proof };
         NgCid scid;
         owner.NewId(&scid, connection);
         var session = GnuTlsSession.CreateServer(options, ticketKeys);

@@ -87,7 +87,7 @@ internal sealed unsafe class ConnectionPath
         {
             if (error is LibC.ErrNo_ConnRefused or LibC.ErrNo_HostUnreach or LibC.ErrNo_NetUnreach)
             {
-                _connection.Shard.Post(() => EndRefusedHandshake(error));
+                _connection.Loop.Post(() => EndRefusedHandshake(error));
             }
         }
         else if (_connection.State == ConnectionState.Established && error == LibC.ErrNo_ConnRefused)
@@ -98,7 +98,7 @@ internal sealed unsafe class ConnectionPath
             && error is LibC.ErrNo_AddrNotAvail or LibC.ErrNo_NetDown or LibC.ErrNo_NetUnreach)
         {
             _nextMigrationAt = _connection.Loop.Now + MigrationInterval;
-            _connection.Shard.Post(() => Migrate());
+            _connection.Loop.Post(() => Migrate());
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed unsafe class ConnectionPath
         _source ??= new SourceAddress(TimeProvider.System);
         if (!_connection.IsServer && _source.FindOther(LocalEndPoint.Address, RemoteEndPoint) is not null)
         {
-            _connection.Shard.Post(() => Migrate());
+            _connection.Loop.Post(() => Migrate());
         }
     }
 

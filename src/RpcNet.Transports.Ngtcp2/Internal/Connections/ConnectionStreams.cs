@@ -283,7 +283,7 @@ internal sealed class ConnectionStreams
         return _turn ??= new SendTurn(_connection.RequestAttention, PostRequests, TimeProvider.System);
 
         // Sending can run a logger, which the timer's thread must not.
-        void PostRequests() => _connection.Shard.Post(_connection.RequestAttention);
+        void PostRequests() => _connection.Loop.Post(_connection.RequestAttention);
     }
 
     private ref StreamShortage Shortage(bool bidirectional) =>

@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// Tells the peer how much it may send: on each stream, on all streams together, and how many streams it may open. The connection's
 /// streams call it as the application reads. I/O thread only, except for <see cref="AddRead"/>.
 /// </summary>
-internal sealed class FlowControl(Shard shard, NativeConnection native, TransportConnectionOptions options, MemoryAccount memory)
+internal sealed class FlowControl(EndpointLoop loop, NativeConnection native, TransportConnectionOptions options, MemoryAccount memory)
 {
     // The peer learns of it in a few steps for each window, since each step costs a frame.
     private readonly int _step = options.ConnectionReceiveWindow / 8;
@@ -40,14 +40,14 @@ internal sealed class FlowControl(Shard shard, NativeConnection native, Transpor
     /// <summary>Lets the peer send <paramref name="bytes"/> more on all streams together.</summary>
     public void ExtendConnection(int bytes)
     {
-        shard.Loop.AssertOwned();
+        loop.AssertOwned();
         NgApi.ExtendMaxOffset(native.Handle, (ulong)bytes);
     }
 
     /// <summary>Lets the peer send <paramref name="bytes"/> more on one stream.</summary>
     public void ExtendStream(long streamId, int bytes)
     {
-        shard.Loop.AssertOwned();
+        loop.AssertOwned();
         _ = NgApi.ExtendMaxStreamOffset(native.Handle, streamId, (ulong)bytes);
     }
 

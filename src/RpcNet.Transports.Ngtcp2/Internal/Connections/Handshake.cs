@@ -118,7 +118,7 @@ internal sealed unsafe class Handshake
             {
                 var (connection, chain, targetHost) = state;
                 var rejection = CertificateValidation.Validate(connection, chain, targetHost);
-                connection.Shard.Post(() => connection.OnPeerValidated(chain, rejection, QuicError.AlertBadCertificate));
+                connection.Loop.Post(() => connection.OnPeerValidated(chain, rejection, QuicError.AlertBadCertificate));
             },
             (_connection, chain, _targetHost), preferLocal: false);
     }

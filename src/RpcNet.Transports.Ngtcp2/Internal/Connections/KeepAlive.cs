@@ -51,8 +51,8 @@ internal sealed class KeepAlive(Connection connection)
                 CanWait = options.DefersIdleTimeout,
                 Tether = options.DefersIdleTimeout ? new Tether() : null,
                 Ping = connection.Prober.RequestPing,
-                RequestCheck = () => connection.Shard.Post(CheckSoon),
-                TimeoutsChanged = () => connection.Shard.Post(ApplyIdleTimeout),
+                RequestCheck = () => connection.Loop.Post(CheckSoon),
+                TimeoutsChanged = () => connection.Loop.Post(ApplyIdleTimeout),
             };
         }
 

@@ -9,7 +9,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// The state of one connection in libngtcp2, with its allocator and the handle through which callbacks find the connection.
 /// <see cref="Connection"/> creates and deletes it; the connection's modules pass <see cref="Handle"/> to libngtcp2. I/O thread only.
 /// </summary>
-internal sealed unsafe class NativeConnection(Shard shard)
+internal sealed unsafe class NativeConnection(EndpointLoop loop)
 {
     private GCHandle<Connection> _owner;
     private CheckedMemory? _memory;
@@ -19,7 +19,7 @@ internal sealed unsafe class NativeConnection(Shard shard)
     public bool Exists => _handle != 0;
 
     /// <summary>The source of every timestamp that libngtcp2 gets for this connection.</summary>
-    public ConnectionClock Clock { get; } = new(shard);
+    public ConnectionClock Clock { get; } = new(loop);
 
     /// <summary>The pointer that libngtcp2 takes.</summary>
     public nint Handle
@@ -28,7 +28,7 @@ internal sealed unsafe class NativeConnection(Shard shard)
         {
             if (NativeChecks.Enabled)
             {
-                shard.Loop.AssertOwned();
+                loop.AssertOwned();
                 if (_handle == 0)
                 {
                     NativeChecks.Fail("libngtcp2 was called for a connection that is freed or not yet created");

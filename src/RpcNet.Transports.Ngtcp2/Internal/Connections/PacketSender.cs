@@ -28,7 +28,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     // connection, and connections that are idle or exchange small messages would never use it.
     private const int BulkLength = 4 * FramePayload;
 
-    private readonly Shard _shard = connection.Shard;
+    private readonly EndpointLoop _loop = connection.Loop;
     private readonly NativeConnection _native = connection.Native;
     private readonly ConnectionPath _path = connection.Path;
     private readonly SendScheduler _scheduler = connection.Scheduler;
@@ -46,7 +46,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     public int Send(out bool more)
     {
         more = false;
-        var start = _shard.Loop.SendBuffer;
+        var start = _loop.SendBuffer;
         var end = start;
         var limit = start + Math.Min(EndpointLoop.SendBufferLength, connection.Congestion.Quantum);
         var last = start + EndpointLoop.SendBufferLength;
@@ -99,7 +99,6 @@ internal sealed unsafe class PacketSender(Connection connection)
 
             end += written;
             segments++;
-            _shard.Packets++;
             _sendsBulk |= connection.IsEstablished && end - first >= BulkLength;
             if (written < segment)
             {
@@ -124,7 +123,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     /// </summary>
     public void UpdateKeys()
     {
-        var interval = (ulong)_shard.Loop.Options.KeyUpdateBytes;
+        var interval = (ulong)_loop.Options.KeyUpdateBytes;
         if (interval != 0 && _sentUnderKeys >= interval && NgApi.InitiateKeyUpdate(_native.Handle, _native.Clock.Now) == 0)
         {
             _sentUnderKeys = 0;
@@ -142,7 +141,7 @@ internal sealed unsafe class PacketSender(Connection connection)
         var expiry = _native.Clock.ToLoopTime(NgApi.GetExpiry(_native.Handle));
         return _scheduler.HasQueued || connection.State != ConnectionState.Established
             ? expiry
-            : Math.Max(expiry, _shard.Loop.Now + (IsQuiet() ? QuietGranularity : TimerGranularity));
+            : Math.Max(expiry, _loop.Now + (IsQuiet() ? QuietGranularity : TimerGranularity));
     }
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// Decides which stream's bytes go into the next packet. Streams add themselves when they have something to send, and urgent ones go
 /// first; <see cref="PacketSender"/> asks for packets. It owns the queues and the count of bytes in flight. I/O thread only.
 /// </summary>
-internal sealed unsafe class SendScheduler(Shard shard, NativeConnection native)
+internal sealed unsafe class SendScheduler(EndpointLoop loop, NativeConnection native)
 {
     // A stream lets the next one send after this many bytes.
     private const int Burst = 16 * 1024;
@@ -56,7 +56,7 @@ internal sealed unsafe class SendScheduler(Shard shard, NativeConnection native)
             stream.Burst = 0;
             if (stream.IsUrgent)
             {
-                _urgentUntil = shard.Loop.Now + UrgentMemory;
+                _urgentUntil = loop.Now + UrgentMemory;
                 _urgentQueue.Enqueue(stream);
             }
             else
@@ -189,7 +189,7 @@ internal sealed unsafe class SendScheduler(Shard shard, NativeConnection native)
     private void UpdateBulkCap()
     {
         var info = native.Info;
-        _bulkCap = info.MinRtt >= UncappedRtt || shard.Loop.Now >= _urgentUntil
+        _bulkCap = info.MinRtt >= UncappedRtt || loop.Now >= _urgentUntil
             ? long.MaxValue
             : (long)(BulkPerRtt * Math.Max(info.MinRtt, CappedRtt) / CappedRtt);
     }

@@ -21,12 +21,16 @@ internal sealed class ClientEndpoint : ConnectionOwner
     private readonly ILogger _logger;
     private readonly TimeProvider _timeProvider;
 
+    // The number of connections of each thread.
+    private readonly int[] _connections;
+
     public ClientEndpoint(Ngtcp2TransportOptions engine, byte[] secret, ILogger logger, TimeProvider timeProvider)
     {
         _engine = engine;
         _secret = secret;
         _logger = logger;
         _timeProvider = timeProvider;
+        _connections = new int[engine.ThreadCount];
         Resumption = new ResumptionCache(engine.ResumptionCacheSize);
     }
 
@@ -94,16 +98,16 @@ internal sealed class ClientEndpoint : ConnectionOwner
     public override void OnFreed(Connection connection)
     {
         connection.Loop.RemoveSocket(connection.Path.Socket);
-        Release(connection.Shard);
+        Release(connection.Loop);
     }
 
     private async Task<Connection> AttemptAsync(
         Attempt attempt, TransportConnectOptions options, IPEndPoint remote, string host, long start, CancellationToken cancellationToken)
     {
         var sink = new Sink(options.OnAnswered);
-        var shard = Acquire();
+        var loop = Acquire();
         var started = new TaskCompletionSource<Connection>(TaskCreationOptions.RunContinuationsAsynchronously);
-        shard.Post(() => Start(shard, sink, options, remote, host, started));
+        loop.Post(() => Start(loop, sink, options, remote, host, started));
         var connection = await started.Task.ConfigureAwait(false);
         attempt.Connection = connection;
         try
@@ -129,15 +133,15 @@ internal sealed class ClientEndpoint : ConnectionOwner
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     private void Start(
-        Shard shard, Sink sink, TransportConnectOptions options, IPEndPoint remote, string host,
+        EndpointLoop loop, Sink sink, TransportConnectOptions options, IPEndPoint remote, string host,
         TaskCompletionSource<Connection> started)
     {
         UdpSocket? socket = null;
         try
         {
             socket = UdpSocket.Connect(remote, sink, _engine);
-            shard.Loop.AddSocket(socket);
-            sink.Connection = ConnectionFactory.Connect(shard, socket, this, Resumption, options, SockAddr.From(remote), host);
+            loop.AddSocket(socket);
+            sink.Connection = ConnectionFactory.Connect(loop, socket, this, Resumption, options, SockAddr.From(remote), host);
             started.SetResult(sink.Connection);
         }
 #pragma warning disable CA1031 // The exception belongs to the caller. The I/O thread serves other connections too.
@@ -149,34 +153,51 @@ internal sealed class ClientEndpoint : ConnectionOwner
             {
                 if (socket is not null)
                 {
-                    shard.Loop.RemoveSocket(socket);
+                    loop.RemoveSocket(socket);
                 }
 
-                Release(shard);
+                Release(loop);
             }
 
             started.SetException(e);
         }
     }
 
-    private Shard Acquire()
+    /// <summary>Returns the thread with the fewest connections, or a new one while all threads have some.</summary>
+    private EndpointLoop Acquire()
     {
         lock (_gate)
         {
             Loops ??= new LoopGroup("client", _engine, _logger, _timeProvider);
-            return Loops.Add(static loop => new Shard(loop));
+            var index = Array.IndexOf(_connections, _connections.Min());
+            var loop = index < Loops.All.Count ? Loops.All[index] : StartLoop(Loops);
+            _connections[loop.Index]++;
+            return loop;
         }
     }
 
-    private void Release(Shard shard)
+    private EndpointLoop StartLoop(LoopGroup loops)
+    {
+        try
+        {
+            return loops.StartLoop();
+        }
+        catch (Exception e) when (loops.All.Count > 0 && e is TransportException or OutOfMemoryException or ThreadStartException)
+        {
+            Ngtcp2Log.ThreadsUnavailable(_logger, loops.All.Count, e.Message);
+            return loops.All[0];
+        }
+    }
+
+    private void Release(EndpointLoop loop)
     {
         lock (_gate)
         {
-            var loops = Loops!;
-            if (loops.Remove(shard) == 0)
+            _connections[loop.Index]--;
+            if (!_connections.ContainsAnyExcept(0))
             {
+                Loops!.Stop();
                 Loops = null;
-                loops.Stop();
             }
         }
     }

@@ -92,7 +92,7 @@ internal sealed class HandshakeLimits(Ngtcp2TransportOptions engine, LoopClock c
         }
     }
 
-    // Threads that come with the load don't raise a limit, or a flood would raise it.
+    // The default limits don't depend on the machine's size.
     private static int ForStatedThreads(Ngtcp2TransportOptions engine, int limit) =>
         int.CreateSaturating((long)limit * Math.Max(1, engine.IoThreads));
 }

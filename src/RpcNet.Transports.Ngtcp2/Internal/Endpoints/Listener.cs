@@ -145,17 +145,17 @@ internal sealed class Listener : ConnectionOwner, ITransportListener
         }
     }
 
-    private static ListenerShard ShardOf(Connection connection) => (ListenerShard)connection.Shard;
+    private ListenerShard ShardOf(Connection connection) => Port.Shards[connection.Loop.Index];
 
     /// <summary>Visits each connection of the port on its I/O thread, including those of earlier listeners.</summary>
-    private Task ForEachConnectionAsync(Action<Connection> visit) => Task.WhenAll(Port.Shards.Select(shard =>
+    private Task ForEachConnectionAsync(Action<Connection> visit) => Task.WhenAll(Port.Loops.All.Select(loop =>
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        shard.Post(() =>
+        loop.Post(() =>
         {
             try
             {
-                shard.Members.Cast<Connection>().ToList().ForEach(visit);
+                loop.Members.Cast<Connection>().ToList().ForEach(visit);
                 done.SetResult();
             }
             catch (OutOfMemoryException e)

@@ -11,9 +11,6 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 /// </summary>
 internal sealed class ListenerPort : IPacketSink
 {
-    // Enough that busy connections rarely share a shard, and that the threads' work can be even.
-    private const int ShardsPerThread = 16;
-
     // What a forwarded packet takes beside its bytes.
     private const int ForwardingOverhead = 256;
 
@@ -21,6 +18,7 @@ internal sealed class ListenerPort : IPacketSink
     private static readonly Dictionary<IPEndPoint, ListenerPort> s_ports = [];
 
     private readonly int _maxPendingBytes;
+    private readonly PortSockets _sockets;
     private volatile Listener? _listener;
     private bool _isClaimed = true;
     private int _connections;
@@ -30,35 +28,31 @@ internal sealed class ListenerPort : IPacketSink
     private ListenerPort(IPEndPoint endPoint, Ngtcp2TransportOptions engine, ILogger logger, TimeProvider timeProvider)
     {
         _maxPendingBytes = engine.SocketBufferSize;
-        var sockets = new PortSockets(endPoint, this, engine);
-        LocalEndPoint = sockets.LocalEndPoint;
-        Loops = new LoopGroup(LocalEndPoint.ToString(), engine, logger, timeProvider, sockets);
+        _sockets = new PortSockets(endPoint, this, engine);
+        LocalEndPoint = _sockets.LocalEndPoint;
+        Loops = new LoopGroup(LocalEndPoint.ToString(), engine, logger, timeProvider);
+        UdpSocket? socket = null;
         try
         {
-            var count = engine.MaxIoThreads;
-            if (engine.FollowsLoad)
+            if (engine.ThreadCount > 1)
             {
-                count = Math.Min(ShardsPerThread * count, PacketSteering.MaxShards);
+                Share(engine, logger);
             }
 
-            var shards = new ListenerShard[count];
-            for (var index = 0; index < count; index++)
+            while ((socket = _sockets.Take()) is not null)
             {
-                shards[index] = Loops.Add(loop => new ListenerShard(loop, this, index));
+                Loops.StartLoop(socket);
             }
 
-            if (engine.IoThreads > 1)
-            {
-                // If the kernel can't steer, the threads forward packets to each other.
-                sockets.TrySteer(Loops.GetPlacement().Threads);
-            }
-
-            // The first thread is running already.
+            // The threads are running already.
+            ListenerShard[] shards = [.. Loops.All.Select(loop => new ListenerShard(loop, this))];
             Interlocked.MemoryBarrier();
             Shards = shards;
         }
         catch
         {
+            socket?.Dispose();
+            _sockets.Dispose();
             Loops.Stop();
             throw;
         }
@@ -133,13 +127,13 @@ internal sealed class ListenerPort : IPacketSink
 
         var packet = new ReadOnlySpan<byte>(data, length);
         var shard = shards[PacketSteering.ShardOf(packet, shards.Length)];
-        if (socket.Loop!.TryServe(shard))
+        if (socket.Loop == shard.Loop)
         {
             shard.OnPacket(in local, in remote, ecn, data, length);
         }
         else if (PendingBytes < _maxPendingBytes)
         {
-            // The shard has just moved. Packets beyond the limit are dropped, as by a full socket.
+            // The kernel may have joined the packets of several connections. Those beyond the limit are dropped.
             Forward(shard, local, remote, ecn, packet);
         }
     }
@@ -149,13 +143,25 @@ internal sealed class ListenerPort : IPacketSink
         // The error of an unconnected socket belongs to no connection.
     }
 
+    private void Share(Ngtcp2TransportOptions engine, ILogger logger)
+    {
+        try
+        {
+            _sockets.Share();
+        }
+        catch (TransportException e) when (engine.IoThreads == 0)
+        {
+            Ngtcp2Log.ThreadsUnavailable(logger, threads: 1, e.Message);
+        }
+    }
+
     private unsafe void Forward(ListenerShard shard, SockAddr local, SockAddr remote, byte ecn, ReadOnlySpan<byte> packet)
     {
         var length = packet.Length;
         var copy = ArrayPool<byte>.Shared.Rent(length);
         var cost = copy.Length + ForwardingOverhead;
         packet.CopyTo(copy);
-        shard.Post(() =>
+        shard.Loop.Post(() =>
         {
             Interlocked.Add(ref _pendingBytes, -cost);
             fixed (byte* data = copy)
@@ -181,6 +187,7 @@ internal sealed class ListenerPort : IPacketSink
             s_ports.Remove(LocalEndPoint);
         }
 
+        _sockets.Dispose();
         Loops.Stop();
         return true;
     }

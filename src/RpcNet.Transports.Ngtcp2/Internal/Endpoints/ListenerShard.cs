@@ -4,8 +4,10 @@ using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 
-/// <summary>A shard of a listener. It finds the connection of each packet, and answers the packets that have none. I/O thread.</summary>
-internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port, int index) : Shard(loop)
+/// <summary>
+/// The part of a listener on one I/O thread. It finds the connection of each packet, and answers the packets that have none.
+/// </summary>
+internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port)
 {
     // How long a client may take to answer a Retry.
     private const ulong RetryTokenLifetime = 10_000_000_000;
@@ -15,6 +17,8 @@ internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port,
 
     private readonly Dictionary<CidKey, Connection> _routes = [];
 
+    public EndpointLoop Loop => loop;
+
     public void AddRoute(CidKey id, Connection connection) => _routes[id] = connection;
 
     public void RemoveRoute(CidKey id) => _routes.Remove(id);
@@ -23,7 +27,7 @@ internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port,
     public void NewId(NgCid* id)
     {
         ConnectionIds.Fill(id, ConnectionIds.Length);
-        id->Data[0] = PacketSteering.Mark(id->Data[0], index, port.Shards.Length);
+        id->Data[0] = PacketSteering.Mark(id->Data[0], loop.Index, port.Shards.Length);
     }
 
     public void OnPacket(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
@@ -117,7 +121,7 @@ internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port,
         try
         {
             connection = ConnectionFactory.Accept(
-                this, listener, listener.TicketKeys, listener.Options, in local, in remote, &header, proof, &originalDcid);
+                loop, listener, listener.TicketKeys, listener.Options, in local, in remote, &header, proof, &originalDcid);
             connection.ProvenAddress = client;
             connection.Receive(in local, in remote, ecn, data, length);
         }

@@ -14,10 +14,6 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// <remarks>
 /// The lock <c>_turn</c> guards the state of the loop and of its connections. The I/O thread holds it, except while it sleeps or runs
 /// calls. "I/O thread" in the comments of this project means: the thread that holds this lock.
-/// <para>
-/// One rule lets shards leave and arrive without a second lock: a loop asks <see cref="TryServe"/> before it touches a
-/// shard, and passes on whatever was sent to it for a shard that has left.
-/// </para>
 /// </remarks>
 internal sealed unsafe class EndpointLoop
 {
@@ -36,16 +32,13 @@ internal sealed unsafe class EndpointLoop
     private readonly DatagramReceiver _receiver = new();
     private readonly Poller _poller;
     private readonly LoopSchedule _schedule = new();
-    private readonly Func<EndpointLoop, bool> _mayEnd;
+    private readonly Func<bool> _mayEnd;
     private readonly IoThread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _turn = new();
     private bool _isReadable;
     private ulong _sleepsUntil;
-    private ulong _turnBegan;
-    private int _connectionsInTurn;
     private volatile bool _parked;
-    private volatile bool _hasEnded;
 
     /// <param name="name">The thread's name.</param>
     /// <param name="options">The engine's options.</param>
@@ -53,7 +46,7 @@ internal sealed unsafe class EndpointLoop
     /// <param name="clock">The clock.</param>
     /// <param name="mayEnd">Whether the thread may end. Called on the I/O thread whenever it has no connection and no work.</param>
     public EndpointLoop(
-        string name, Ngtcp2TransportOptions options, ILogger logger, LoopClock clock, Func<EndpointLoop, bool> mayEnd)
+        string name, Ngtcp2TransportOptions options, ILogger logger, LoopClock clock, Func<bool> mayEnd)
     {
         Options = options;
         Logger = logger;
@@ -81,12 +74,10 @@ internal sealed unsafe class EndpointLoop
 
     public required ChunkPool Chunks { get; init; }
 
-    public LoopLoad Load { get; } = new();
+    /// <summary>The position in its <see cref="LoopGroup"/>.</summary>
+    public required int Index { get; init; }
 
-    /// <summary>Called on the I/O thread after each period in which the loop was crowded (<see cref="LoopLoad"/>).</summary>
-    public Action? OnCrowded { get; init; }
-
-    /// <summary>The socket through which a listener's connections send while they're on this loop.</summary>
+    /// <summary>The socket through which a listener's connections on this loop send.</summary>
     public UdpSocket? ListeningSocket { get; private set; }
 
     /// <summary>The time of this turn of the loop in nanoseconds, as passed to libngtcp2.</summary>
@@ -95,8 +86,8 @@ internal sealed unsafe class EndpointLoop
     /// <summary>The buffer in which a connection writes the packets of one send.</summary>
     public byte* SendBuffer { get; } = (byte*)NativeMemory.Alloc(SendBufferLength);
 
-    /// <summary>The number of shards whose loop this is. Guarded by the <see cref="LoopGroup"/>.</summary>
-    public int ShardCount { get; set; }
+    /// <summary>The connections that aren't freed. I/O thread.</summary>
+    public IReadOnlyCollection<LoopMember> Members => _schedule.Members;
 
     /// <summary>Completes when the I/O thread has ended and everything is freed.</summary>
     public Task Ended => _ended.Task;
@@ -126,14 +117,10 @@ internal sealed unsafe class EndpointLoop
     }
 
     /// <summary>Runs <paramref name="command"/> on the I/O thread. Any thread.</summary>
-    public void Post(Action command) => Post(shard: null, command);
-
-    /// <summary>Runs <paramref name="command"/> on this loop, or on the loop to which the shard has moved. Any thread.</summary>
-    public void Post(Shard? shard, Action command)
+    public void Post(Action command)
     {
-        _inbox.AddCommand(shard, command);
+        _inbox.AddCommand(command);
         Wake();
-        PassOnIfEnded();
     }
 
     /// <summary>Has <see cref="LoopMember.ProcessRequests"/> called. Any thread; once for each member until it has run.</summary>
@@ -144,8 +131,6 @@ internal sealed unsafe class EndpointLoop
         {
             Drive();
         }
-
-        PassOnIfEnded();
     }
 
     /// <summary>Makes the I/O thread take another turn. Any thread.</summary>
@@ -160,7 +145,12 @@ internal sealed unsafe class EndpointLoop
 
     public void RemoveSocket(UdpSocket socket)
     {
-        StopReading(socket);
+        AssertOwned();
+        if (_poller.Remove(socket))
+        {
+            socket.Loop = null;
+        }
+
         socket.Dispose();
     }
 
@@ -182,32 +172,6 @@ internal sealed unsafe class EndpointLoop
 
     /// <summary>Completes an operation at the end of the turn, so that the application wakes up once for many packets.</summary>
     public void ScheduleCompletion(ICompletion completion) => _schedule.AddCompletion(completion);
-
-    /// <summary>Runs what <see cref="ScheduleCompletion"/> has collected. I/O thread.</summary>
-    public void FlushCompletions() => _schedule.FlushCompletions();
-
-    /// <summary>Whether this loop may work on the shard now. I/O thread.</summary>
-    public bool TryServe(Shard shard) => shard.Loop == this && (!shard.IsMoving || TryAdopt(shard));
-
-    /// <summary>Gives the shard to another loop. I/O thread, in a command and after <see cref="FlushCompletions"/>.</summary>
-    public void HandOver(Shard shard, EndpointLoop destination)
-    {
-        AssertOwned();
-
-        // Any command makes the destination adopt the shard. It's posted first, because nothing after it can fail.
-        destination.Post(shard, static () => { });
-        _schedule.Release(shard);
-        foreach (var member in shard.Members)
-        {
-            if (member.OwnSocket is { } socket)
-            {
-                StopReading(socket);
-            }
-        }
-
-        shard.IsMoving = true;
-        shard.Loop = destination;
-    }
 
     /// <summary>Frees everything, instead of <see cref="Start"/>.</summary>
     public void Discard()
@@ -257,9 +221,6 @@ internal sealed unsafe class EndpointLoop
             throw;
         }
 
-        _hasEnded = true;
-        Interlocked.MemoryBarrier();
-        PassOnIfEnded();
         ProcessExit.Remove(this);
         _ended.TrySetResult();
         return true;
@@ -271,7 +232,6 @@ internal sealed unsafe class EndpointLoop
         lock (_turn)
         {
             Now = Clock.Read();
-            _turnBegan = Now;
             RunCommands();
             DrainReady();
             if (_isReadable)
@@ -286,8 +246,7 @@ internal sealed unsafe class EndpointLoop
             }
 
             _schedule.ExpireTimers(Now);
-            _connectionsInTurn = _schedule.Writes;
-            FlushCompletions();
+            _schedule.FlushCompletions();
         }
     }
 
@@ -303,17 +262,10 @@ internal sealed unsafe class EndpointLoop
             _schedule.WriteConnections();
             DrainReady();
             _schedule.WriteConnections();
-            if (_schedule.Connections == 0 && !_inbox.HasCommands && _mayEnd(this))
+            if (_schedule.Members.Count == 0 && !_inbox.HasCommands && _mayEnd())
             {
-                // What is left in the socket may belong to shards that have just moved.
-                CatchUp();
                 Free();
                 return false;
-            }
-
-            if (OnCrowded is not null && Load.AddTurn(_turnBegan, Clock.Read(), _connectionsInTurn))
-            {
-                OnCrowded();
             }
 
             PrepareSleep();
@@ -345,12 +297,12 @@ internal sealed unsafe class EndpointLoop
                 }
 
                 Now = Clock.Read();
-                var connections = _schedule.Connections;
+                var connections = _schedule.Members.Count;
                 var sockets = _poller.SocketCount;
                 DrainReady();
                 _schedule.WriteConnections();
                 var hasWork = _schedule.Writes > 0 || _schedule.HasCompletions;
-                var hasChanged = _schedule.Connections != connections || _poller.SocketCount != sockets;
+                var hasChanged = _schedule.Members.Count != connections || _poller.SocketCount != sockets;
                 forLoop = hasWork || hasChanged || _schedule.EarliestTimer < _sleepsUntil;
             }
             finally
@@ -408,21 +360,11 @@ internal sealed unsafe class EndpointLoop
     private void RunCommands()
     {
         // Commands that are posted meanwhile wait for the next turn, so that this loop ends even if a thread posts all the time.
-        for (var count = _inbox.CommandCount; count > 0 && _inbox.TryPeekCommand(out var command); count--)
+        for (var count = _inbox.CommandCount; count > 0 && _inbox.TryTakeCommand(out var command); count--)
         {
             try
             {
-                if (command.Shard is { } shard && !TryServe(shard))
-                {
-                    // In this order, so that the command stays here if there's no memory to pass it on.
-                    shard.Post(command.Action);
-                    _inbox.TryTakeCommand(out _);
-                }
-                else
-                {
-                    _inbox.TryTakeCommand(out _);
-                    command.Action();
-                }
+                command();
             }
             catch (OutOfMemoryException)
             {
@@ -437,14 +379,7 @@ internal sealed unsafe class EndpointLoop
         {
             next = connection.NextReady;
             connection.NextReady = null;
-            if (TryServe(connection.Shard))
-            {
-                connection.RunOrAbort(&ProcessRequests, connection);
-            }
-            else
-            {
-                connection.Loop.PostReady(connection);
-            }
+            connection.RunOrAbort(&ProcessRequests, connection);
         }
 
         static void ProcessRequests(LoopMember connection) => connection.ProcessRequests();
@@ -494,82 +429,6 @@ internal sealed unsafe class EndpointLoop
         }
 
         return count > 0;
-    }
-
-    private bool TryAdopt(Shard shard)
-    {
-        if (!_schedule.TryAdopt(shard))
-        {
-            // The caller passes its work to the shard's loop, so this loop tries again in its next turn.
-            return false;
-        }
-
-        // This turn may have begun before the previous loop's last turn, and a connection's time mustn't go back.
-        Now = Clock.Read();
-        shard.IsMoving = false;
-        foreach (var member in shard.Members)
-        {
-            if (member.OwnSocket is { } socket)
-            {
-                AdoptSocket(member, socket);
-            }
-        }
-
-        return true;
-    }
-
-    private void AdoptSocket(LoopMember member, UdpSocket socket)
-    {
-        try
-        {
-            AddSocket(socket);
-        }
-        catch (Exception e) when (e is OutOfMemoryException or TransportException)
-        {
-            member.Abort(e as OutOfMemoryException ?? new InsufficientMemoryException("The kernel can't watch another socket.", e));
-        }
-    }
-
-    private void StopReading(UdpSocket socket)
-    {
-        AssertOwned();
-        if (_poller.Remove(socket))
-        {
-            socket.Loop = null;
-        }
-    }
-
-    /// <summary>Passes on what reaches the loop after its end, from threads that hadn't seen a shard leave. Any thread.</summary>
-    private void PassOnIfEnded()
-    {
-        if (!_hasEnded)
-        {
-            return;
-        }
-
-        while (_inbox.TryTakeCommand(out var command))
-        {
-            try
-            {
-                if (command.Shard is { } shard && shard.Loop != this)
-                {
-                    shard.Post(command.Action);
-                }
-            }
-            catch (OutOfMemoryException)
-            {
-                // As for a command that runs out of memory itself. The other commands and requests must still move on.
-            }
-        }
-
-        for (var next = _inbox.TakeReady(); next is { } member;)
-        {
-            next = member.NextReady;
-            if (member.Loop != this)
-            {
-                member.Loop.PostReady(member);
-            }
-        }
     }
 
     private void Free()

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 
 /// <summary>
 /// What other threads ask of a loop, and which thread will find it. It owns the commands, the members with requests,
 /// and whether the loop's own thread sleeps. It has no lock, and any thread may add. Only the holder of the loop's lock
-/// takes, until the loop has ended. From then on any thread does.
+/// takes.
 /// </summary>
 /// <remarks>
 /// No request is missed: a thread adds before it reads the state, and the loop sets the state before it looks for
@@ -22,7 +23,7 @@ internal sealed class LoopInbox
     // The I/O thread sleeps, and another thread does its work.
     private const int Driven = 2;
 
-    private readonly ConcurrentQueue<(Shard? Shard, Action Action)> _commands = new();
+    private readonly ConcurrentQueue<Action> _commands = new();
     private LoopMember? _ready;
     private int _state;
 
@@ -33,15 +34,13 @@ internal sealed class LoopInbox
     /// <summary>Whether a member has requests.</summary>
     public bool HasReady => Volatile.Read(ref _ready) is not null;
 
-    public void AddCommand(Shard? shard, Action command)
+    public void AddCommand(Action command)
     {
-        _commands.Enqueue((shard, command));
+        _commands.Enqueue(command);
         Interlocked.MemoryBarrier();
     }
 
-    public bool TryPeekCommand(out (Shard? Shard, Action Action) command) => _commands.TryPeek(out command);
-
-    public bool TryTakeCommand(out (Shard? Shard, Action Action) command) => _commands.TryDequeue(out command);
+    public bool TryTakeCommand([NotNullWhen(true)] out Action? command) => _commands.TryDequeue(out command);
 
     /// <summary>Adds a member with requests. Once for each member until it has been taken.</summary>
     public void AddReady(LoopMember member)

@@ -6,15 +6,9 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// What an <see cref="EndpointLoop"/> serves, which is a connection. The loop calls the methods on its thread, and keeps the properties
 /// for its own use.
 /// </summary>
-internal abstract class LoopMember(Shard shard) : TimerEntry
+internal abstract class LoopMember(EndpointLoop loop) : TimerEntry
 {
-    public Shard Shard { get; } = shard;
-
-    /// <summary>The current loop. Don't keep it: the shard can move between two calls from the loop.</summary>
-    public EndpointLoop Loop => Shard.Loop;
-
-    /// <summary>The socket that moves with this member; null if the member uses a listener's sockets.</summary>
-    public abstract UdpSocket? OwnSocket { get; }
+    public EndpointLoop Loop { get; } = loop;
 
     /// <summary>The next member in the loop's list of those with requests.</summary>
     public LoopMember? NextReady { get; set; }

@@ -12,8 +12,8 @@ internal sealed unsafe class LoopSchedule
     private readonly Queue<LoopMember> _writes = new();
     private readonly List<ICompletion> _completions = [];
 
-    /// <summary>The number of connections on the loop. Each has room for its timer, so setting one can't fail.</summary>
-    public int Connections { get; private set; }
+    /// <summary>The connections that aren't freed. Each has room for its timer, so setting one can't fail.</summary>
+    public HashSet<LoopMember> Members { get; } = [];
 
     public ulong EarliestTimer => _timers.Earliest;
 
@@ -23,64 +23,14 @@ internal sealed unsafe class LoopSchedule
 
     public void Add(LoopMember connection)
     {
-        _timers.Reserve(Connections + 1);
-        connection.Shard.Members.Add(connection);
-        Connections++;
+        _timers.Reserve(Members.Count + 1);
+        Members.Add(connection);
     }
 
     public void Remove(LoopMember connection)
     {
         _timers.Remove(connection);
-        connection.Shard.Members.Remove(connection);
-        Connections--;
-    }
-
-    /// <summary>Takes over the timers of a shard that arrives, and has its connections write.</summary>
-    /// <returns>False if there's no memory for that. Nothing has changed then.</returns>
-    public bool TryAdopt(Shard shard)
-    {
-        try
-        {
-            _timers.Reserve(Connections + shard.Members.Count);
-            _writes.EnsureCapacity(_writes.Count + shard.Members.Count);
-        }
-        catch (OutOfMemoryException)
-        {
-            return false;
-        }
-
-        Connections += shard.Members.Count;
-        foreach (var member in shard.Members)
-        {
-            _timers.Set(member, member.Deadline);
-            AddWrite(member);
-        }
-
-        return true;
-    }
-
-    /// <summary>Forgets the writes and timers of a shard that leaves. Its connections keep their deadlines.</summary>
-    public void Release(Shard shard)
-    {
-        for (var count = _writes.Count; count > 0; count--)
-        {
-            var member = _writes.Dequeue();
-            if (member.Shard == shard)
-            {
-                member.WriteScheduled = false;
-            }
-            else
-            {
-                _writes.Enqueue(member);
-            }
-        }
-
-        foreach (var member in shard.Members)
-        {
-            _timers.Remove(member);
-        }
-
-        Connections -= shard.Members.Count;
+        Members.Remove(connection);
     }
 
     public void SetTimer(TimerEntry entry, ulong deadline) => _timers.Set(entry, deadline);

@@ -8,9 +8,6 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// </summary>
 internal static class PacketSteering
 {
-    /// <summary>One byte tells that many shards apart.</summary>
-    public const int MaxShards = 256;
-
     // RFC 8999 section 5.
     private const byte LongHeaderBit = 0x80;
     private const int IdInLongHeader = 6;
@@ -20,9 +17,8 @@ internal static class PacketSteering
     private const ushort LoadByte = 0x30;
     private const ushort Modulo = 0x94;
     private const ushort Jump = 0x05;
-    private const ushort JumpIfEqual = 0x15;
     private const ushort JumpIfBitSet = 0x45;
-    private const ushort Return = 0x06;
+    private const ushort ReturnResult = 0x16;
 
     /// <summary>Returns the shard of any datagram.</summary>
     public static int ShardOf(ReadOnlySpan<byte> packet, int shards)
@@ -42,24 +38,15 @@ internal static class PacketSteering
         return (byte)(marked > byte.MaxValue ? marked - shards : marked);
     }
 
-    /// <summary>Returns a program for the kernel that computes <c>sockets[ShardOf(packet, sockets.Length)]</c>.</summary>
-    public static FilterInstruction[] Compile(int[] sockets)
-    {
-        List<FilterInstruction> program =
-        [
-            new(LoadByte, 0),
-            new(JumpIfBitSet, LongHeaderBit, skipIfFalse: 2),
-            new(LoadByte, IdInLongHeader),
-            new(Jump, 1),
-            new(LoadByte, IdInShortHeader),
-            new(Modulo, sockets.Length),
-        ];
-        foreach (var (shard, socket) in sockets.Index().Where(static entry => entry.Item != 0))
-        {
-            program.Add(new(JumpIfEqual, shard, skipIfFalse: 1));
-            program.Add(new(Return, socket));
-        }
-
-        return [.. program, new(Return, 0)];
-    }
+    /// <summary>Returns a program for the kernel that computes <see cref="ShardOf"/>, as the index of a socket.</summary>
+    public static FilterInstruction[] Compile(int shards) =>
+    [
+        new(LoadByte, 0),
+        new(JumpIfBitSet, LongHeaderBit, skipIfFalse: 2),
+        new(LoadByte, IdInLongHeader),
+        new(Jump, 1),
+        new(LoadByte, IdInShortHeader),
+        new(Modulo, shards),
+        new(ReturnResult, 0),
+    ];
 }

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 
 /// <summary>
-/// Opens a socket at a listener's address for each of its loops. The port is shared (SO_REUSEPORT) only while there are several.
-/// Each loop closes its own socket. Guarded by the <see cref="LoopGroup"/>.
+/// Opens a socket at a listener's address for each of its loops. If there are several, they share the port
+/// (SO_REUSEPORT). Each loop closes the socket that it has taken.
 /// </summary>
 /// <remarks>
 /// Another program of this user could join a shared port by mistake, if it asks to share as msquic does. But Linux compares a new
@@ -16,9 +16,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 internal sealed class PortSockets : IDisposable
 {
     private readonly Ngtcp2TransportOptions _options;
-    private readonly UdpSocket _first;
-    private bool _isFirstTaken;
-    private bool _isShared;
+    private readonly Queue<UdpSocket> _untaken = new();
     private UdpSocket? _guard;
 
     /// <exception cref="TransportException">The address can't be bound.</exception>
@@ -34,77 +32,79 @@ internal sealed class PortSockets : IDisposable
             endPoint = UdpSocket.Probe(endPoint, options);
         }
 
-        _first = UdpSocket.Bind(endPoint, sink, options, isShared);
-        LocalEndPoint = _first.Local.ToEndPoint();
-        if (options.MaxIoThreads > 1 && !IsIPv4 && _first.TryStopReceiving())
+        var first = UdpSocket.Bind(endPoint, sink, options, isShared);
+        LocalEndPoint = first.Local.ToEndPoint();
+        if (options.ThreadCount > 1 && !IsIPv4 && first.TryStopReceiving())
         {
-            _guard = _first;
-            _first = BindBehind(_guard);
+            _guard = first;
+            first = BindBehind(_guard);
         }
+
+        _untaken.Enqueue(first);
     }
 
     public IPEndPoint LocalEndPoint { get; }
 
     private bool IsIPv4 => LocalEndPoint.AddressFamily == AddressFamily.InterNetwork;
 
-    public static TransportException SteeringFailed() => new(TransportError.Internal, "The kernel can't steer packets to several sockets.");
-
-    /// <summary>Returns the socket of the next loop. The kernel numbers the sockets in this order.</summary>
-    /// <exception cref="TransportException">The port can't be shared. The caller must go back to one socket.</exception>
-    public UdpSocket Open()
+    /// <summary>Opens the sockets of the further loops. The kernel numbers the sockets in this order.</summary>
+    /// <exception cref="TransportException">The port can't be shared. Only the first socket is left.</exception>
+    public void Share()
     {
-        if (!_isFirstTaken)
+        var first = _untaken.Peek();
+        try
         {
-            _isFirstTaken = true;
-            return _first;
-        }
+            first.SetShared(true);
+            while (_untaken.Count < _options.ThreadCount)
+            {
+                _untaken.Enqueue(BindShared(first.Sink));
+            }
 
-        var isSecond = !_isShared;
-        _isShared = true;
-        _first.SetShared(true);
-        var socket = BindShared(_first.Sink);
-        if (IsIPv4)
+            if (IsIPv4)
+            {
+                _guard = UdpSocket.TryBindGuard(LocalEndPoint, first.Sink);
+            }
+
+            // Without steering, the threads forward most packets to each other. Only a stated number is worth that.
+            var isSteered = first.TrySetSteering(PacketSteering.Compile(_untaken.Count));
+            if (_options.IoThreads == 0 && (!isSteered || _guard is null))
+            {
+                throw new TransportException(
+                    TransportError.Internal, "The kernel can't steer packets to several sockets, or can't keep other programs from them.");
+            }
+        }
+        catch (TransportException)
         {
-            CloseGuard();
-            _guard = UdpSocket.TryBindGuard(LocalEndPoint, _first.Sink);
+            EndSharing();
+            throw;
         }
-
-        // Without steering, the threads forward most packets to each other. Only a stated number of threads is worth that.
-        if (isSecond && !TrySteer([0]) && _options.FollowsLoad)
-        {
-            socket.Dispose();
-            throw SteeringFailed();
-        }
-
-        if (_guard is null && _options.FollowsLoad)
-        {
-            socket.Dispose();
-            throw new TransportException(TransportError.Internal, "The kernel can't keep other programs from a shared port.");
-        }
-
-        return socket;
     }
 
-    /// <summary>Tells the kernel the socket of each shard. Returns false if the kernel can't steer packets.</summary>
-    public bool TrySteer(int[] sockets) => _first.TrySetSteering(PacketSteering.Compile(sockets));
-
-    /// <summary>Only the first socket is left.</summary>
-    public void EndSharing()
-    {
-        _isShared = false;
-        _first.SetShared(false);
-        if (IsIPv4)
-        {
-            CloseGuard();
-        }
-    }
+    /// <summary>Returns the socket of the next loop, or null if all are taken.</summary>
+    public UdpSocket? Take() => _untaken.TryDequeue(out var socket) ? socket : null;
 
     public void Dispose()
     {
         CloseGuard();
-        if (!_isFirstTaken)
+        while (Take() is { } socket)
         {
-            _first.Dispose();
+            socket.Dispose();
+        }
+    }
+
+    private void EndSharing()
+    {
+        var first = _untaken.Dequeue();
+        while (Take() is { } further)
+        {
+            further.Dispose();
+        }
+
+        _untaken.Enqueue(first);
+        first.SetShared(false);
+        if (IsIPv4)
+        {
+            CloseGuard();
         }
     }
 
