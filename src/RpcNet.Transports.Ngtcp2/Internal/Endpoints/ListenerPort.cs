@@ -41,7 +41,7 @@ internal sealed class ListenerPort : IPacketSink
 
             while ((socket = _sockets.Take()) is not null)
             {
-                Loops.StartLoop(socket);
+                StartLoop(socket, engine);
             }
 
             // The threads are running already.
@@ -152,6 +152,23 @@ internal sealed class ListenerPort : IPacketSink
         catch (TransportException e) when (engine.IoThreads == 0)
         {
             Ngtcp2Log.ThreadsUnavailable(logger, threads: 1, e.Message);
+        }
+    }
+
+    private void StartLoop(UdpSocket socket, Ngtcp2TransportOptions engine)
+    {
+        try
+        {
+            Loops.StartLoop(socket);
+        }
+        catch (Exception e) when (Loops.All.Count > 0 && e is TransportException or OutOfMemoryException or ThreadStartException)
+        {
+            // .NET reports a lack of threads or descriptors as a lack of memory.
+            throw new TransportException(
+                TransportError.Internal,
+                $"The system refused I/O thread {Loops.All.Count + 1} of {engine.ThreadCount} for {LocalEndPoint}. Raise the "
+                + $"process's limits on open files and threads, or lower {nameof(engine.IoThreads)}.",
+                innerException: e);
         }
     }
 

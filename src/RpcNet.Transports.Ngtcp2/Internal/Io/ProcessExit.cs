@@ -9,12 +9,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 internal static class ProcessExit
 {
     private static readonly ConcurrentDictionary<EndpointLoop, byte> s_loops = [];
-    private static bool s_isExiting;
 
     static ProcessExit() => AppDomain.CurrentDomain.ProcessExit += (_, _) => ParkAll();
-
-    /// <summary>Whether the threads are being stopped. A loop that starts from now on may be missed.</summary>
-    public static bool IsExiting => Volatile.Read(ref s_isExiting);
 
     public static void Add(EndpointLoop loop) => s_loops[loop] = 0;
 
@@ -22,7 +18,6 @@ internal static class ProcessExit
 
     private static void ParkAll()
     {
-        Interlocked.Exchange(ref s_isExiting, true);
         foreach (var loop in s_loops.Keys)
         {
             loop.Park();
