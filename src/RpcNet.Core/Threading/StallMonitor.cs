@@ -20,12 +20,12 @@ internal sealed class StallMonitor : IThreadPoolWorkItem
     /// <summary>The most that a wrong guess about a stall may cost a call.</summary>
     public const int LongestCatchUpMs = 250;
 
+    /// <summary>Longer than the usual garbage collection or time slice. It's also the interval of periodic probes.</summary>
+    public const int ShortestStallMs = 200;
+
     /// <summary>A request with a timestamp gets a wait for its own delay, so it needs less for the process's stall.</summary>
     private const int DatedCatchUpSpeed = 16;
     private const int LongestDatedCatchUpMs = 50;
-
-    /// <summary>Longer than the usual garbage collection or time slice. It's also the interval of periodic probes.</summary>
-    private const int ShortestStallMs = 200;
 
     /// <summary>Periodic probes end after ten minutes, so that an idle process sleeps.</summary>
     private const int WatchTimeMs = 600_000;

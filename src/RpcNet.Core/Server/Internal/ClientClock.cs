@@ -110,7 +110,9 @@ internal sealed class ClientClock
             return since + Math.Min(LongestWait, expiry > call.ArrivedAt ? call.Delay : (deadline - since) / 2);
         }
 
-        var start = _isKnown ? _stalls.RecoveredAt : _stalls.UndatedRecoveredAt;
+        // A timestamp shows a stall only if the request has spent it in the socket, and not in a queue of this process.
+        var showsStall = _isKnown && now - call.ArrivedAt < StallMonitor.ShortestStallMs * _stalls.Millisecond;
+        var start = showsStall ? _stalls.RecoveredAt : _stalls.UndatedRecoveredAt;
         var queued = call.Delay - call.Transfer;
         if (queued >= JitterMs * _stalls.Millisecond)
         {
