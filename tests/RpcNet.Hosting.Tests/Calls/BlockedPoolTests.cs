@@ -85,6 +85,28 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         Assert.Empty(await AbandonCallsAsync());
     }
 
+    /// <summary>This engine reads the request on time, so the request's timestamp doesn't show the stall.</summary>
+    [Fact]
+    public async Task Call_QueuedThroughAStall_WaitsAnEighthOfItForACancellation()
+    {
+        await ServeAsync("Ngtcp2", ngtcp2: new() { InlineShortCalls = false });
+        var client = (await CreateClientAsync(TargetKind.Address, "connected")).WithTimeout(Timeout.InfiniteTimeSpan);
+        var time = TimeProvider.System;
+        long releasedAt;
+        Task call;
+        using (var pool = new BlockedPool())
+        {
+            call = client.PingAsync().AsTask();
+            var sentAt = time.GetTimestamp();
+            Assert.True(pool.WaitFor(() => time.GetElapsedTime(sentAt).TotalSeconds > 2));
+            releasedAt = time.GetTimestamp();
+        }
+
+        await call;
+
+        Assert.InRange(time.GetElapsedTime(releasedAt).TotalMilliseconds, 200, double.MaxValue);
+    }
+
     [Theory]
     [MemberData(nameof(Engines))]
     public async Task Handlers_ThePoolIsBlocked_AreCancelledAtTheirDeadline(string engine)
@@ -262,7 +284,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
     }
 
-    private async Task ServeAsync(string engine, bool isAgent = false)
+    private async Task ServeAsync(string engine, bool isAgent = false, Ngtcp2TransportOptions? ngtcp2 = null)
     {
         var obstacle = engine switch
         {
@@ -271,7 +293,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             _ => SystemNetQuicTransport.UnsupportedReason,
         };
         Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
-        _transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : engine == "Tcp" ? new TcpTransport { AllowTls12 = Needs.Tls12 } : new SystemNetQuicTransport();
+        _transport = engine == "Ngtcp2" ? new Ngtcp2Transport(ngtcp2) : engine == "Tcp" ? new TcpTransport { AllowTls12 = Needs.Tls12 } : new SystemNetQuicTransport();
         var listener = await RpcListener.StartAsync(
             isAgent ? new AgentTransport(_transport) : _transport,
             new IPEndPoint(IPAddress.Loopback, 0),
