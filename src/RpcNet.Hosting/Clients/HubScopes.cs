@@ -16,6 +16,7 @@ namespace RpcNet.Hosting.Clients;
 [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = "SignalR itself uses these types and members.")]
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "SignalR itself uses these types and members.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "SignalR itself uses these types and members.")]
+[UnconditionalSuppressMessage("Trimming", "IL2111", Justification = "It never calls the AddFilter that takes a type.")]
 internal class HubScopes : DispatchProxy
 {
     private const string SignalR = "Microsoft.AspNetCore.SignalR";
