@@ -116,8 +116,10 @@ internal static class HealthPolicy
         }
 
         // Waiting for another endpoint has a price, so that part of the pause starts later, and doubles with each failure.
+        // Where all endpoints fail some calls, an endpoint has many failures before the first doubt. So the evidence caps them.
         var limit = new Verdict(HealthAction.Limit, "it fails more calls than the others") { Rounds = RoundsAfterFailure };
-        var excessFailures = Math.Max(Math.Round(record.Failures), inARow) - threshold;
+        var provenExcess = Math.Min(Math.Round(record.Failures) - threshold, evidence - EvidenceToLimit);
+        var excessFailures = Math.Max(provenExcess, inARow - threshold);
         if (excessFailures >= 0)
         {
             limit = limit with { FirmRounds = Math.Min(RoundsAfterFailure, Math.Pow(2, excessFailures)) };

@@ -86,18 +86,21 @@ public sealed class HealthTests : TargetTests
         Assert.InRange((await d.FinishAsync(jobs)).Count(o => o == d.Workers[0].Name), 22, 34);
     }
 
+    /// <summary>With the last seed, one worker gets so many bad jobs that it's limited.</summary>
     [Theory]
-    [InlineData(0.03)]
-    [InlineData(0.3)]
-    public async Task Jobs_ThatAreBadForAllWorkers_LeaveNoSlotIdle(double badShare)
+    [InlineData(0.03, 1)]
+    [InlineData(0.3, 1)]
+    [InlineData(0.3, 1309899830)]
+    public async Task Jobs_ThatAreBadForAllWorkers_LeaveNoSlotIdle(double badShare, int seed)
     {
         await using var d = await Deployment.StartAsync(3, SlotTests.Limit(1, waiting: 1000));
         var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromMinutes(10));
-        var random = new Random(1);
+        var random = new Random(seed);
         var jobs = Enumerable.Range(0, 150).Select(_ => new Job(Milliseconds: 500, Throws: random.NextDouble() < badShare)).ToList();
         var start = d.Cluster.Time.GetTimestamp();
 
-        await d.OfferAsync(jobs.Count, milliseconds: 0, i => client.RunAsync(jobs[i]));
+        // Jobs of the same instant would arrive in the order of their threads, which the seed doesn't decide.
+        await d.OfferAsync(jobs.Count, milliseconds: 1, i => client.RunAsync(jobs[i]));
 
         var ideal = jobs.Count(static job => !job.Throws) * 0.5 / 3;
         Assert.InRange(d.Cluster.Time.GetElapsedTime(start).TotalSeconds / ideal, 1, 1.15);
