@@ -6,6 +6,9 @@ namespace RpcNet.Deployment.Tests.Containers;
 /// <summary>A server with default settings in 256 MiB, and ten slow clients that bring more than fits.</summary>
 public sealed class SmallContainerTests
 {
+    /// <summary>What a full container still needs for the code that's running, and for the kernel's tables.</summary>
+    private const int CodeAndKernelMiB = 24;
+
     public static IEnumerable<TheoryDataRow<string, string, int>> Cases =>
         from engine in new[] { "Ngtcp2", "Tcp", "SystemNetQuic" }
         from kind in new[] { "put", "put-items", "put-unread", "put-stream", "get-items", "get-large", "get-stream" }
@@ -65,7 +68,7 @@ public sealed class SmallContainerTests
         // msquic's windows grow uncounted until memory is short: docs/decide/limits.md.
         if (engine != "SystemNetQuic" || calls <= 300)
         {
-            Assert.InRange(result.Server!.PeakMiB, 0, 255);
+            Assert.InRange(result.Server!.PeakMiB - result.Server.FileMiB, 0, 256 - CodeAndKernelMiB);
         }
     }
 }

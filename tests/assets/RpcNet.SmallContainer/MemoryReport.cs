@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 
 namespace RpcNet.SmallContainer;
 
@@ -34,7 +35,20 @@ internal static class MemoryReport
         return new MemoryUse(
             s_outOfMemory,
             PeakMiB: (int)(process.PeakWorkingSet64 >> 20),
+            ReadFileMiB(),
             mebibytes.GetValueOrDefault("rpcnet.memory.usage"),
             mebibytes.GetValueOrDefault("rpcnet.memory.limit"));
+    }
+
+    private static int ReadFileMiB()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return 0;
+        }
+
+        // Such as "RssFile:   62404 kB".
+        var line = File.ReadLines("/proc/self/status").First(static line => line.StartsWith("RssFile:", StringComparison.Ordinal));
+        return int.Parse(line.AsSpan()["RssFile:".Length..^"kB".Length], CultureInfo.InvariantCulture) >> 10;
     }
 }

@@ -51,7 +51,7 @@ internal sealed class Runner(Workload workload, string port, string webPort) : I
 
     private static async Task<LoadResult> ReadResultAsync(Process client) => await client.StandardOutput.ReadLineAsync() is { } line
         ? JsonSerializer.Deserialize<LoadResult>(line)!
-        : new LoadResult(new() { ["ClientCrashed"] = 1 }, Seconds: 0, new MemoryUse(0, 0, 0, 0));
+        : new LoadResult(new() { ["ClientCrashed"] = 1 }, Seconds: 0, new MemoryUse(0, 0, 0, 0, 0));
 
     private IPEndPoint FindPath(Load load)
     {

@@ -57,4 +57,6 @@ public sealed record LoadResult(Dictionary<string, int> Outcomes, double Seconds
 /// <param name="Light">The outcomes of another client, which makes one small call after the other.</param>
 public sealed record WorkloadResult(MemoryUse? Server, Dictionary<string, int> Light, LoadResult[] Loads);
 
-public sealed record MemoryUse(int OutOfMemory, int PeakMiB, int UsedMiB, int LimitMiB);
+/// <param name="PeakMiB">The largest working set.</param>
+/// <param name="FileMiB">The pages of files in the working set. A full container drops those, and reads them again.</param>
+public sealed record MemoryUse(int OutOfMemory, int PeakMiB, int FileMiB, int UsedMiB, int LimitMiB);
