@@ -69,7 +69,10 @@ internal sealed class Filler(int seed, bool isForJson)
             return AddItems(Activator.CreateInstance(type.IsInterface ? usual.MakeGenericType(type.GenericTypeArguments) : type), depth);
         }
 
-        if (type.IsValueType && (seed == 0 || depth > MaxDepth))
+        // The default of a struct around a string is like a null argument: the library's JSON writes a text in its place.
+        var fields = type.GetFields(BindingFlags.Instance | BindingFlags.NonPublic);
+        var hasDefault = type.IsValueType && !(isForJson && fields is [var only] && only.FieldType == typeof(string));
+        if (hasDefault && (seed == 0 || depth > MaxDepth))
         {
             return RuntimeHelpers.GetUninitializedObject(type);
         }
