@@ -16,7 +16,12 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     private static readonly string Project = Path.Combine(Repository.Root, "tests", "RpcNet.AspNetCore.Tests", "GrpcAndHttp");
     private static readonly string Clients = Path.Combine(Repository.Root, "artifacts", "clients");
 
-    private readonly Deployment _deployment = new() { Environment = "Production" };
+    private readonly Deployment _deployment = new()
+    {
+        Environment = "Production",
+        MapFront = static app => app.MapRpcGrpcGateway(Deployment.Target).WithGrpcReflection(),
+    };
+
     private string _folder = null!;
 
     private string Gateway => _deployment.Front.Http2Address.Authority;
