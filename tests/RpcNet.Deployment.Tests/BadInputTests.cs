@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Deployment.Tests;
 
@@ -31,6 +32,26 @@ public sealed class BadInputTests
         Assert.NotEqual(0, await process.ExitAsync());
         Assert.Contains("RpcNet:Listen:Address", process.Output);
         Assert.Contains($"127.0.0.1:{port}", process.Output);
+        AssertNoStackTrace(process);
+    }
+
+    /// <summary>The listener opens all its sockets, and then starts its threads. The limits end one step each.</summary>
+    [Theory]
+    [InlineData(210)]
+    [InlineData(300)]
+    public async Task OpenFiles_TooFewForTheListener_ExitsAndNamesTheLimit(int files)
+    {
+        Assert.SkipUnless(Ngtcp2Transport.IsSupported, "libngtcp2 can't be loaded.");
+        using var folder = new TempFolder();
+        await using var process = SampleProcess.StartLimited(
+            files,
+            folder.Path,
+            ("DIRECTOR_ADDR", $"127.0.0.1:{Ports.Find()}"),
+            ("RpcNet__Transport__Engine", "Ngtcp2"),
+            ("RpcNet__Transport__IoThreads", "64"));
+
+        Assert.NotEqual(0, await process.ExitAsync());
+        Assert.Matches("on open files.*, or lower IoThreads", process.Output);
         AssertNoStackTrace(process);
     }
 

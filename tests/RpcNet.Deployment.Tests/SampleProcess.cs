@@ -35,6 +35,17 @@ internal sealed class SampleProcess : IAsyncDisposable
         return Start(start, folder, environment);
     }
 
+    /// <summary>Starts a director that may have only so many open files.</summary>
+    public static SampleProcess StartLimited(int files, string folder, params (string Name, string Value)[] environment)
+    {
+        var start = new ProcessStartInfo("sh", ["-c", $"ulimit -n {files} && exec \"$0\" --role director", Executable])
+        {
+            WorkingDirectory = folder,
+            Environment = { ["DOTNET_ENVIRONMENT"] = "Development" },
+        };
+        return Start(start, folder, environment);
+    }
+
     /// <summary>Runs a <c>dotnet run</c> command in the sample's folder, as the tutorial says.</summary>
     public static SampleProcess StartCommand(string command, string folder)
     {

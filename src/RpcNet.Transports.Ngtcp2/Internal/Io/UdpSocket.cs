@@ -360,9 +360,7 @@ internal sealed unsafe class UdpSocket : IDisposable
         var fd = LibC.Socket(family, LibC.SockDgram | LibC.SockNonBlock | LibC.SockCloseOnExec, 0);
         if (fd < 0)
         {
-            var error = Marshal.GetLastPInvokeError();
-            throw new TransportException(
-                TransportError.AddressUnavailable, $"A UDP socket can't be created: {Marshal.GetPInvokeErrorMessage(error)}.");
+            throw CreateFailed(Marshal.GetLastPInvokeError());
         }
 
         // The forced option ignores the system's limit and needs a capability. The other one is capped at the limit.
@@ -416,6 +414,15 @@ internal sealed unsafe class UdpSocket : IDisposable
         local.Length = length;
         return local;
     }
+
+    private static TransportException CreateFailed(int error) => error switch
+    {
+        LibC.ErrNo_SystemFiles or LibC.ErrNo_ProcessFiles => new TransportException(
+            TransportError.Internal,
+            "The system refused a UDP socket. Raise the process's limit on open files, or lower IoThreads."),
+        _ => new TransportException(
+            TransportError.AddressUnavailable, $"A UDP socket can't be created: {Marshal.GetPInvokeErrorMessage(error)}."),
+    };
 
     private static TransportException BindFailed(IPEndPoint endPoint, int error) => error switch
     {

@@ -65,6 +65,8 @@ internal static unsafe partial class LibC
     public const int ErrNo_Again = 11;
     public const int ErrNo_Access = 13;
     public const int ErrNo_Invalid = 22;
+    public const int ErrNo_SystemFiles = 23;
+    public const int ErrNo_ProcessFiles = 24;
     public const int ErrNo_MsgSize = 90;
     public const int ErrNo_AddrInUse = 98;
     public const int ErrNo_AddrNotAvail = 99;
