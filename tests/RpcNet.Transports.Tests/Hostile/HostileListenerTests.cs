@@ -26,6 +26,9 @@ public abstract class HostileListenerTests : IAsyncLifetime
     /// <summary>Bytes that an attack may make the process grow by.</summary>
     protected abstract long MemoryLimit { get; }
 
+    /// <summary>Whether others are served during a flood, and not only after it.</summary>
+    protected virtual bool ServesDuringFloods => true;
+
     public ValueTask InitializeAsync()
     {
         Assert.SkipWhen(UnsupportedReason is not null, UnsupportedReason ?? "");
@@ -243,6 +246,11 @@ public abstract class HostileListenerTests : IAsyncLifetime
                 await Task.Yield();
             }
         });
+        if (!ServesDuringFloods)
+        {
+            await attack;
+        }
+
         var served = 0;
         do
         {
@@ -278,6 +286,9 @@ public sealed class SystemNetQuicHostileListenerTests : HostileListenerTests
     // A packet that waits for msquic's worker costs up to 64 KiB. At full scale they can add up to gigabytes, which no parameter
     // bounds (design/internals/transports.md).
     protected override long MemoryLimit => Scale == 1 ? 512 << 20 : long.MaxValue;
+
+    // At full scale, msquic can refuse or drop ordinary clients (design/internals/transports.md).
+    protected override bool ServesDuringFloods => Scale == 1;
 
     protected override ITransport CreateTransport() => new SystemNetQuicTransport();
 }
