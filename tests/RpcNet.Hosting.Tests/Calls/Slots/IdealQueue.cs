@@ -1,3 +1,5 @@
+using RpcNet.Hosting.Tests.Calls.Deployments;
+
 namespace RpcNet.Hosting.Tests.Calls.Slots;
 
 /// <summary>A model of one queue in front of all slots. It shares no code with RpcNet. Times are milliseconds.</summary>
@@ -11,6 +13,9 @@ internal sealed class IdealQueue(FarmOptions options, Func<Arrival, int, double,
 {
     /// <summary>When the first process is paused.</summary>
     public Absence Pause { get; init; }
+
+    /// <summary>The jobs whose handlers wait for input from the paused process, and keep their slots meanwhile.</summary>
+    public HashSet<Job> Starved { get; init; } = [];
 
     /// <summary>When the first worker takes no calls.</summary>
     public Absence Downtime { get; init; }
@@ -51,7 +56,8 @@ internal sealed class IdealQueue(FarmOptions options, Func<Arrival, int, double,
         {
             var call = pending[index].Call;
             pending.RemoveAt(index);
-            var end = now + call.Job.Milliseconds + options.RoundTrip;
+            var begin = Starved.Contains(call.Job) ? Math.Max(now, Pause.Until) : now;
+            var end = begin + call.Job.Milliseconds + options.RoundTrip;
             var release = Math.Min(end, DeadlineOf(call));
             var meetsDowntime = now < Downtime.From && Downtime.From < release;
             if (IsKilled && worker == 0 && meetsDowntime)

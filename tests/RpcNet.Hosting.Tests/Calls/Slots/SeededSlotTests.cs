@@ -1,3 +1,5 @@
+using RpcNet.Hosting.Tests.Calls.Deployments;
+
 namespace RpcNet.Hosting.Tests.Calls.Slots;
 
 /// <summary>Compares drawn scenarios with an ideal shared queue. To repeat one seed, set RPCNET_SEEDS.</summary>
@@ -36,6 +38,7 @@ public sealed class SeededSlotTests
         var queue = new IdealQueue(farm.Options, (call, worker, now) => routes.Allows(call, worker, downtime.Contains(now)))
         {
             Pause = pause,
+            Starved = FindStarvedJobs(farm, calls, pause),
             Downtime = downtime,
             IsKilled = scenario.IsKilled,
         };
@@ -81,6 +84,16 @@ public sealed class SeededSlotTests
         await farm.StartAgainAsync(farm.Workers[0].Name);
         return planned with { Until = farm.Now + NoticeTime };
     }
+
+    /// <summary>Finds uploads that started so late that their caller was paused before it could send their input.</summary>
+    private static HashSet<Job> FindStarvedJobs(Farm farm, List<Arrival> calls, Absence pause) =>
+    [
+        .. from call in calls
+           where call is { Process: 0, Job.Kind: JobKind.Upload or JobKind.Converse }
+           join start in farm.Starts on call.Job equals start.Job
+           where start.At > pause.From - farm.Options.RoundTrip && start.At < pause.Until
+           select call.Job,
+    ];
 
     /// <summary>Finds calls that never started, and failed before their deadline. No scenario fills a queue.</summary>
     private static List<Outcome> FindLostCalls(Farm farm, Outcome[] outcomes, double? killedAt)
