@@ -104,5 +104,5 @@ check current "$work/packages/RpcNet.Templates.$version.nupkg"
 # A project that was created with 0.6 and then updated its packages and its framework, as the changelog says.
 git -C "$repository" archive edc977802f1b2287b0a00f837f60ecd63b57a44e templates/content | tar -xf - -C "$work"
 sed -i "s/PACKAGE_VERSION/$version/" "$work"/templates/content/*/.template.config/template.json
-sed -i 's/>net10\.0</>net11.0</' "$work"/templates/content/*/*.csproj
+sed -i 's/>net10\.0</>net11.0</; /"Microsoft\.Extensions\./s/"10\.0\.0"/"11.0.0"/' "$work"/templates/content/*/*.csproj
 check 0.6 "$work/templates/content"
