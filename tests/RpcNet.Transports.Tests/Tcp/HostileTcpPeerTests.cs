@@ -98,6 +98,23 @@ public sealed class HostileTcpPeerTests : IAsyncLifetime
         }
     }
 
+    /// <summary>The sign of life carries the acknowledgement, without which the peer keeps a copy of the data.</summary>
+    [Fact]
+    public async Task Frame_WhoseEndComesLate_GetsAnotherSignOfLife()
+    {
+        var (peer, accepted) = await ConnectRawAsync();
+        await using (accepted)
+        await using (peer)
+        {
+            await peer.SendAsync([new(FrameKind.Data, 0, 10)], _limit.Token);
+            await peer.ReadUntilAsync(FrameKind.Pong, _limit.Token);
+
+            await peer.SendBytesAsync(new byte[10], _limit.Token);
+
+            Assert.Equal([new Frame(FrameKind.Pong)], await peer.ReadUntilAsync(FrameKind.Pong, _limit.Token));
+        }
+    }
+
     [Fact]
     public async Task Frames_Random_TheConnectionEndsInADocumentedWay()
     {

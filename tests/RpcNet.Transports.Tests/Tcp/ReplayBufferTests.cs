@@ -53,6 +53,21 @@ public sealed class ReplayBufferTests
     }
 
     [Fact]
+    public void Acknowledge_AllButTheLastPing_KeepsLittleMemory()
+    {
+        using var memory = new MemoryAccount(MemoryBudget.Process);
+        var replay = new ReplayBuffer(memory);
+        replay.Add(new byte[40_000]);
+        replay.Add([1, 2, 3]);
+
+        replay.Acknowledge(40_000);
+
+        var kept = new byte[10];
+        Assert.Equal([1, 2, 3], kept[..replay.Read(40_000, kept)]);
+        Assert.InRange(memory.Bytes, 3, 1024);
+    }
+
+    [Fact]
     public void Acknowledge_MoreThanWasSent_IsAViolation()
     {
         using var memory = new MemoryAccount(MemoryBudget.Process);

@@ -80,6 +80,18 @@ internal struct ByteQueue(MemoryAccount memory)
         _startOfFirst = start;
     }
 
+    /// <summary>Moves a few remaining bytes from a large segment to a small one.</summary>
+    /// <exception cref="OutOfMemoryException">The queue is empty.</exception>
+    public void Shrink()
+    {
+        if (Count <= SmallestSegment && _last is { Length: > SmallestSegment })
+        {
+            Span<byte> rest = stackalloc byte[Count];
+            Take(rest);
+            Append(rest);
+        }
+    }
+
     /// <summary>Moves as many bytes as there are and the target has room for.</summary>
     public int Take(Span<byte> target)
     {

@@ -85,6 +85,8 @@ internal sealed class FrameReceiver(
                 return 0;
             }
 
+            // A sign that was sent in the middle of the frame hasn't acknowledged these bytes.
+            sender.OweSign();
             _dataLeft -= bytes.Length;
             read = stream.ReceiveData(bytes, _dataIsLast && _dataLeft == 0);
         }

@@ -48,6 +48,15 @@ internal sealed class ReplayBuffer(MemoryAccount memory)
 
         Acknowledged = Math.Max(Acknowledged, position);
         ForgetBefore(position);
+        try
+        {
+            // On a quiet connection, the last sign of life may always be unacknowledged.
+            _kept.Shrink();
+        }
+        catch (OutOfMemoryException)
+        {
+            // As in Add, only the chance to continue is lost.
+        }
     }
 
     /// <summary>Copies bytes from a position on, and returns their number. That's 0 at the end.</summary>
