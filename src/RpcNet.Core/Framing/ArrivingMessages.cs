@@ -62,16 +62,17 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
             arrival.Network = network;
             arrival.Refusal = null;
             arrival.Granted = null;
-            StartTimer();
             if (_waiting.Count == 0 && RoomFor(arrival) == Room.Free)
             {
                 Grant(arrival);
+                StartTimer();
                 return default;
             }
 
             arrival.WaitingSince = time.GetTimestamp();
             _waiting.AddLast(arrival);
             Count(arrival, waiting: 1);
+            StartTimer();
             GrantWaiting();
             if (_arriving.Contains(arrival))
             {
@@ -191,8 +192,16 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
         arrival.Connection.Waiting += waiting;
     }
 
-    private void StartTimer() =>
-        _timer ??= time.CreateTimer(static all => ((ArrivingMessages)all!).Check(), this, Period, Timeout.InfiniteTimeSpan);
+    /// <summary>A fake clock can run the check before this returns, so the check must find the timer and the message.</summary>
+    private void StartTimer()
+    {
+        if (_timer is null)
+        {
+            var never = Timeout.InfiniteTimeSpan;
+            _timer = time.CreateTimer(static all => ((ArrivingMessages)all!).Check(), this, never, never);
+            _timer.Change(Period, never);
+        }
+    }
 
     /// <summary>Ends the messages that don't arrive, and those that have waited too long for others.</summary>
     private void Check()
