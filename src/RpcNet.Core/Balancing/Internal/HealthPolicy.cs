@@ -95,7 +95,9 @@ internal static class HealthPolicy
     private static Verdict JudgeFailures(in HealthRecord record, in Peers others, int threshold)
     {
         var inARow = record.FailuresInARow;
-        var otherCalls = others.Failures > 0 ? others.Calls : Math.Max(others.Calls, PresumedCalls);
+
+        // Failures end sooner than successes. So an endpoint that is at work counts as having answered at least one call.
+        var otherCalls = Math.Max(others.Calls, others.Failures > 0 ? others.Failures + others.Working : PresumedCalls);
         var evidence = MeasureEvidence(record.Calls, record.Failures, otherCalls, others.Failures);
         var failsAlone = inARow >= threshold && others.Unaffected > 0
             && others.UnaffectedFailures <= ExcessFailureRate * others.UnaffectedCalls;
@@ -109,7 +111,7 @@ internal static class HealthPolicy
 
         // The option promises this many tries. They're cut short only if the endpoint would attract the calls of others that work.
         var isFirstRun = inARow <= threshold && record.Failures < inARow + 1;
-        var looksIdle = others.AreWorking && !others.HaveAnswered;
+        var looksIdle = others.Working > 0 && !others.HaveAnswered;
         if (isFirstRun && inARow < threshold && !looksIdle)
         {
             return Use("it has tries left");

@@ -23,8 +23,8 @@ internal struct Peers
     /// <summary>Whether any endpoint has answered such a call, whatever its other calls did.</summary>
     public bool HaveAnswered { get; private set; }
 
-    /// <summary>Whether any endpoint has calls in flight.</summary>
-    public bool AreWorking { get; private set; }
+    /// <summary>The endpoints that have calls in flight.</summary>
+    public int Working { get; private set; }
 
     /// <summary>The median of the endpoints' mean durations; null unless durations are being compared.</summary>
     public TimeSpan? MedianDuration { get; init; }
@@ -33,7 +33,7 @@ internal struct Peers
     {
         Calls += other.Calls;
         Failures += other.Failures;
-        AreWorking |= callsInFlight > 0;
+        Working += Math.Min(callsInFlight, 1);
         HaveAnswered |= other.LastAnswer.IsAfter(since);
         if (other.LastFailure.IsAfter(since))
         {

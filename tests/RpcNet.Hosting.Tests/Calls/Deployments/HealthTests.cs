@@ -106,6 +106,25 @@ public sealed class HealthTests : TargetTests
         Assert.InRange(d.Cluster.Time.GetElapsedTime(start).TotalSeconds / ideal, 1, 1.15);
     }
 
+    /// <summary>Bad jobs fail at once, so a good worker's first result can be a failure while its other jobs still run.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public async Task Worker_ThatAlwaysThrowsWhileSomeJobsAreBad_FailsFewOfTheGoodOnes(int seed)
+    {
+        await using var d = await Deployment.StartAsync(3, SlotTests.Limit(1, waiting: 1000));
+        var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromMinutes(10));
+        var random = new Random(seed);
+        var jobs = Enumerable.Range(0, 200).Select(_ => new Job(Milliseconds: 500, Throws: random.NextDouble() < 0.3)).ToList();
+        d.OnJob = (worker, _, _) => worker == d.Workers[0] ? throw new IOException() : Task.CompletedTask;
+
+        var outcomes = await d.OfferAsync(jobs.Count, milliseconds: 1, i => client.RunAsync(jobs[i]));
+
+        var failures = outcomes.Count(static o => o == "Internal") - jobs.Count(static job => job.Throws);
+        TestContext.Current.TestOutputHelper!.WriteLine($"{failures} good jobs failed");
+        Assert.InRange(failures, 0, 30);
+    }
+
     [Fact]
     public async Task UnreliableWorker_WhileJobsExpireWithoutIt_IsUsed()
     {
