@@ -33,7 +33,7 @@ internal class HubScopes : DispatchProxy
     /// <summary>Adds the filter to all hubs, once.</summary>
     public static void Add(IServiceCollection services)
     {
-        var isAdded = services.Any(static entry => entry.ServiceType == typeof(HubScopes));
+        var isAdded = services.Any(static entry => entry.ServiceType == typeof(IsAdded));
         if (RuntimeFeature.IsDynamicCodeSupported && !isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
         {
             typeof(HubScopes).GetMethod(nameof(AddTo), BindingFlags.NonPublic | BindingFlags.Static)!
@@ -60,10 +60,14 @@ internal class HubScopes : DispatchProxy
     {
         var filterType = Type.GetType($"{SignalR}.IHubFilter{InSignalR}")!;
         var addFilter = Type.GetType($"{SignalR}.HubOptionsExtensions{InSignalR}")!.GetMethod("AddFilter", [typeof(TOptions), filterType])!;
-        var filter = (HubScopes)Create(filterType, typeof(HubScopes));
-        var setup = new ConfigureOptions<TOptions>(options => addFilter.Invoke(obj: null, [options, filter]));
+
+        // Only a program with hubs creates the proxy. That takes time, and fails if StackTraceSupport is off.
+        var setup = new ConfigureOptions<TOptions>(
+            options => addFilter.Invoke(obj: null, [options, Create(filterType, typeof(HubScopes))]));
 
         // It must come before the application's filters, which may call too.
-        services.AddSingleton(filter).Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(setup));
+        services.AddSingleton<IsAdded>().Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(setup));
     }
+
+    private sealed class IsAdded;
 }
