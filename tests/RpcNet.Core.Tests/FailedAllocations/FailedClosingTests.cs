@@ -6,6 +6,7 @@ using RpcNet.Transports.Tcp;
 namespace RpcNet.Core.Tests.FailedAllocations;
 
 /// <summary>The end of a connection needs memory, because each pending operation gets an exception.</summary>
+[Collection("alone")]
 public sealed class FailedClosingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -15,23 +16,8 @@ public sealed class FailedClosingTests
     {
         var time = new FailingClock();
         var transport = new TcpTransport(time: time) { AllowTls12 = Needs.Tls12 };
-        await using var listener = await transport.ListenAsync(
-            new()
-            {
-                EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
-                Tls = new() { SelectIdentity = static _ => TestCertificates.Shared.Server },
-                ApplicationProtocols = [new("test")],
-                MaxInboundBidirectionalStreams = 1,
-            },
-            Token);
-        var client = await transport.ConnectAsync(
-            new()
-            {
-                EndPoint = listener.LocalEndPoint,
-                Tls = new() { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
-                ApplicationProtocols = [new("test")],
-            },
-            Token);
+        await using var listener = await ListenAsync(transport);
+        var client = await ConnectAsync(transport, listener);
         await using var server = await listener.AcceptAsync(Token);
         var stream = await client.OpenStreamAsync(TransportStreamDirection.Bidirectional, Token);
         Task[] pending =
@@ -56,6 +42,58 @@ public sealed class FailedClosingTests
 
         await Eventually.Soon(client.DisposeAsync());
     }
+
+    [Fact]
+    public async Task TcpConnection_ThatCannotKeepWhatExceedsAPendingRead_FailsThatRead()
+    {
+        const int Excess = 3001;
+        var transport = new TcpTransport { AllowTls12 = Needs.Tls12 };
+        await using var listener = await ListenAsync(transport);
+        await using var client = await ConnectAsync(transport, listener);
+        await using var server = await listener.AcceptAsync(Token);
+        await using var stream = await client.OpenStreamAsync(TransportStreamDirection.Bidirectional, Token);
+        await stream.WriteAsync(new byte[1], endStream: false, Token);
+        await using var accepted = await server.AcceptStreamAsync(Token);
+        var reading = stream.ReadAsync(new byte[1], Token).AsTask();
+
+        BufferPool.Allocating = static size =>
+        {
+            if (size == Excess)
+            {
+                throw new InsufficientMemoryException();
+            }
+        };
+        try
+        {
+            await accepted.WriteAsync(new byte[1 + Excess], endStream: false, Token);
+
+            var failure = await Assert.ThrowsAsync<TransportException>(() => Eventually.Soon(reading));
+            Assert.True(failure.IsOutOfMemory());
+        }
+        finally
+        {
+            BufferPool.Allocating = null;
+        }
+    }
+
+    private static ValueTask<ITransportListener> ListenAsync(TcpTransport transport) => transport.ListenAsync(
+        new()
+        {
+            EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
+            Tls = new() { SelectIdentity = static _ => TestCertificates.Shared.Server },
+            ApplicationProtocols = [new("test")],
+            MaxInboundBidirectionalStreams = 1,
+        },
+        Token);
+
+    private static ValueTask<ITransportConnection> ConnectAsync(TcpTransport transport, ITransportListener listener) => transport.ConnectAsync(
+        new()
+        {
+            EndPoint = listener.LocalEndPoint,
+            Tls = new() { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
+            ApplicationProtocols = [new("test")],
+        },
+        Token);
 
     /// <summary>A connection reads its clock when it ends, before it fails its streams.</summary>
     private sealed class FailingClock : TimeProvider

@@ -93,7 +93,7 @@ internal sealed class MirrorFixture : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Channel.AbortAsync("The test has ended.");
+        await Eventually.Soon(Channel.AbortAsync("The test has ended."));
         await _listener.DisposeAsync();
     }
 

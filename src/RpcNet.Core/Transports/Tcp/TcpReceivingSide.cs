@@ -99,21 +99,15 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
         var direct = 0;
         if (_error is null)
         {
-            if (IsPending && !bytes.IsEmpty)
-            {
-                direct = Math.Min(bytes.Length, _target.Length);
-                bytes[..direct].CopyTo(_target.Span);
-                bytes = bytes[direct..];
-                _target = default;
-                EndPending();
-            }
-
-            if (Keep(bytes) is { } failure)
+            var fitting = IsPending ? Math.Min(bytes.Length, _target.Length) : 0;
+            if (Keep(bytes[fitting..]) is { } failure)
             {
                 Abort(StreamMemory.ErrorCode, failure);
             }
-            else if (direct > 0)
+            else if (fitting > 0)
             {
+                direct = fitting;
+                bytes[..direct].CopyTo(_target.Span);
                 OnRead(direct);
             }
         }
@@ -121,6 +115,19 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
         if (isLast)
         {
             OnAllReceived();
+        }
+
+        // The steps above can run out of memory. The end of the connection must then find the read pending, to fail it.
+        if (direct > 0)
+        {
+            _target = default;
+            EndPending();
+        }
+        else if (isLast && IsPending)
+        {
+            _target = default;
+            OnEndRead();
+            CompletePending(0);
         }
 
         return direct;
@@ -210,12 +217,6 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
         if (_error is not null)
         {
             Control.EndReceiving();
-        }
-        else if (IsPending)
-        {
-            _target = default;
-            OnEndRead();
-            CompletePending(0);
         }
     }
 
