@@ -192,16 +192,9 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
         arrival.Connection.Waiting += waiting;
     }
 
-    /// <summary>A fake clock can run the check before this returns, so the check must find the timer and the message.</summary>
-    private void StartTimer()
-    {
-        if (_timer is null)
-        {
-            var never = Timeout.InfiniteTimeSpan;
-            _timer = time.CreateTimer(static all => ((ArrivingMessages)all!).Check(), this, never, never);
-            _timer.Change(Period, never);
-        }
-    }
+    /// <summary>A fake clock can run the check before this returns, so add the message first.</summary>
+    private void StartTimer() =>
+        _timer ??= time.CreateTimer(static all => ((ArrivingMessages)all!).Check(), this, Period, Timeout.InfiniteTimeSpan);
 
     /// <summary>Ends the messages that don't arrive, and those that have waited too long for others.</summary>
     private void Check()
