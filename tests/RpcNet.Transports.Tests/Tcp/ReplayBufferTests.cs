@@ -61,10 +61,11 @@ public sealed class ReplayBufferTests
         replay.Add([1, 2, 3]);
 
         replay.Acknowledge(40_000);
+        replay.Add([4]);
 
         var kept = new byte[10];
-        Assert.Equal([1, 2, 3], kept[..replay.Read(40_000, kept)]);
-        Assert.InRange(memory.Bytes, 3, 1024);
+        Assert.Equal([1, 2, 3, 4], kept[..replay.Read(40_000, kept)]);
+        Assert.InRange(memory.Bytes, 4, 1024);
     }
 
     [Fact]

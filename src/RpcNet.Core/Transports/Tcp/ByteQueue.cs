@@ -81,14 +81,16 @@ internal struct ByteQueue(MemoryAccount memory)
     }
 
     /// <summary>Moves a few remaining bytes from a large segment to a small one.</summary>
-    /// <exception cref="OutOfMemoryException">The queue is empty.</exception>
+    /// <exception cref="OutOfMemoryException">The queue is unchanged.</exception>
     public void Shrink()
     {
         if (Count <= SmallestSegment && _last is { Length: > SmallestSegment })
         {
-            Span<byte> rest = stackalloc byte[Count];
-            Take(rest);
-            Append(rest);
+            var small = memory.Rent(SmallestSegment);
+            _endOfLast = Take(small);
+            Count = _endOfLast;
+            _last = small;
+            _segments.Enqueue(small);
         }
     }
 

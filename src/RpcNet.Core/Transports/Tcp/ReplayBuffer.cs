@@ -55,7 +55,7 @@ internal sealed class ReplayBuffer(MemoryAccount memory)
         }
         catch (OutOfMemoryException)
         {
-            // As in Add, only the chance to continue is lost.
+            // The large segment still works.
         }
     }
 
