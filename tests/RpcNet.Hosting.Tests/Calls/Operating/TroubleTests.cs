@@ -21,12 +21,14 @@ public sealed class TroubleTests : TargetTests
     {
         await using var d = await Deployment.StartAsync(workers: 3, SlotTests.Limit(2));
         var slow = d.Workers[1];
-        d.OnJob = (worker, job, token) => Task.Delay(TimeSpan.FromMilliseconds(worker == slow ? 3 * job.Milliseconds : 0), d.Cluster.Time, token);
+
+        // Which worker gets which job differs between runs, so each worker draws the sizes of its own jobs.
+        var sizes = d.Workers.Index().ToDictionary(static w => w.Item, static w => new Random(w.Index));
+        d.OnJob = (worker, _, token) => Task.Delay(
+            TimeSpan.FromMilliseconds(sizes[worker].Next(5000, 15_000) * (worker == slow ? 4 : 1)), d.Cluster.Time, token);
         var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromHours(1));
-        var random = new Random(1);
-        var jobs = Enumerable.Range(0, 100).Select(_ => new Job(Milliseconds: random.Next(5000, 15_000))).ToList();
         using var user = new CancellationTokenSource(TimeSpan.FromSeconds(155), d.Cluster.Time);
-        var calls = d.Cluster.RunAsync(() => Task.WhenAll(jobs.Select(job => client.RunAsync(job, user.Token))));
+        var calls = d.Cluster.RunAsync(() => Task.WhenAll(Enumerable.Range(0, 100).Select(_ => client.RunAsync(new Job(), user.Token))));
         await d.AdvanceAsync(150);
 
         var view = await d.LookAsync();
