@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using RpcNet.AspNetCore.Tests.Support;
 using static Microsoft.Playwright.Assertions;
 
@@ -31,18 +32,7 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
     private ChildProcess _site = null!;
     private string _address = "";
 
-    public async ValueTask InitializeAsync()
-    {
-        string[] arguments =
-        [
-            "--environment=Development", "--urls=http://127.0.0.1:0", "--RpcNet:Listen:Address=127.0.0.1:0", "--RpcNet:Transport:Engine=Tcp",
-        ];
-        _site = new ChildProcess(new ProcessStartInfo(Repository.Executable(Repository.Assets, App), arguments)
-        {
-            WorkingDirectory = Repository.Binaries(Repository.Assets, App),
-        });
-        _address = (await _site.ExpectAsync("Now listening on: http", TimeSpan.FromSeconds(60))).Split(' ')[^1];
-    }
+    public async ValueTask InitializeAsync() => await StartAsync(Repository.Executable(Repository.Assets, App));
 
     [Fact(Timeout = 120_000)]
     public async Task Component_InAStrangersFlow_NeverGetsHerAccount()
@@ -101,6 +91,24 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         }
     }
 
+    /// <summary>.NET then can't generate the type of RpcNet's hub filter.</summary>
+    [Fact(Timeout = 120_000)]
+    public async Task Hub_WithoutStackTraceSupport_CallsAsNobody()
+    {
+        var program = Path.Combine(Repository.Binaries(Repository.Assets, App), App);
+        var settings = JsonNode.Parse(await File.ReadAllTextAsync($"{program}.runtimeconfig.json"))!;
+        settings["runtimeOptions"]!["configProperties"]!["System.Diagnostics.StackTrace.IsSupported"] = false;
+        await File.WriteAllTextAsync($"{program}.lean.json", settings.ToJsonString());
+        await _site.DisposeAsync();
+        await StartAsync("dotnet", "exec", "--runtimeconfig", $"{program}.lean.json", $"{program}.dll");
+
+        await using var bob = await SignInAsync("bob");
+        await bob.Page.EvaluateAsync(ConnectToHub);
+        await bob.Page.EvaluateAsync("() => invoke('Watch')");
+
+        await Expect(bob.Page.Locator("output")).ToHaveTextAsync("nobody");
+    }
+
     public ValueTask DisposeAsync() => _site.DisposeAsync();
 
     /// <summary>The clients that don't have the circuit's scope call as nobody.</summary>
@@ -109,6 +117,20 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         await Expect(tab.Page.Locator("#accounts"))
             .ToHaveTextAsync($"{round}: scoped {user}, singleton nobody, named {user}, plain member");
         await Expect(tab.Page.Locator("#detail")).ToHaveTextAsync($"{round}: scoped {user}, owned nobody");
+    }
+
+    private async Task StartAsync(params string[] command)
+    {
+        string[] arguments =
+        [
+            .. command[1..],
+            "--environment=Development", "--urls=http://127.0.0.1:0", "--RpcNet:Listen:Address=127.0.0.1:0", "--RpcNet:Transport:Engine=Tcp",
+        ];
+        _site = new ChildProcess(new ProcessStartInfo(command[0], arguments)
+        {
+            WorkingDirectory = Repository.Binaries(Repository.Assets, App),
+        });
+        _address = (await _site.ExpectAsync("Now listening on: http", TimeSpan.FromSeconds(60))).Split(' ')[^1];
     }
 
     private async Task<Tab> SignInAsync(string user)

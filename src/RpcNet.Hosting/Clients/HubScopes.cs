@@ -9,7 +9,7 @@ namespace RpcNet.Hosting.Clients;
 
 /// <summary>
 /// SignalR's IHubFilter that tells the scope of each hub its user. SignalR's public types are found by name, because a worker may lack
-/// ASP.NET Core. With Native AOT there's no such filter.
+/// ASP.NET Core. There's no such filter where .NET can't generate types.
 /// </summary>
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives a class from it.")]
 [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Add does nothing where code can't be generated.")]
@@ -30,11 +30,15 @@ internal class HubScopes : DispatchProxy
     private static readonly (PropertyInfo? Services, PropertyInfo? Caller) Lifetime =
         Describe(Type.GetType($"{SignalR}.HubLifetimeContext{InSignalR}"));
 
+    /// <summary>A dynamic assembly also needs a stack trace, to find the assembly that defines it.</summary>
+    private static bool HasStackTraces => !AppContext.TryGetSwitch("System.Diagnostics.StackTrace.IsSupported", out var isOn) || isOn;
+
     /// <summary>Adds the filter to all hubs, once.</summary>
     public static void Add(IServiceCollection services)
     {
         var isAdded = services.Any(static entry => entry.ServiceType == typeof(IsAdded));
-        if (RuntimeFeature.IsDynamicCodeSupported && !isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
+        var canGenerateTypes = RuntimeFeature.IsDynamicCodeSupported && HasStackTraces;
+        if (canGenerateTypes && !isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
         {
             typeof(HubScopes).GetMethod(nameof(AddTo), BindingFlags.NonPublic | BindingFlags.Static)!
                 .MakeGenericMethod(options).Invoke(obj: null, [services]);
@@ -61,7 +65,7 @@ internal class HubScopes : DispatchProxy
         var filterType = Type.GetType($"{SignalR}.IHubFilter{InSignalR}")!;
         var addFilter = Type.GetType($"{SignalR}.HubOptionsExtensions{InSignalR}")!.GetMethod("AddFilter", [typeof(TOptions), filterType])!;
 
-        // Only a program with hubs creates the proxy. That takes time, and fails if StackTraceSupport is off.
+        // Only a program with hubs creates the proxy. That takes time.
         var setup = new ConfigureOptions<TOptions>(
             options => addFilter.Invoke(obj: null, [options, Create(filterType, typeof(HubScopes))]));
 
