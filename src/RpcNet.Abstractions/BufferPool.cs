@@ -21,15 +21,23 @@ internal static class BufferPool
         return size <= MaxSmallBytes ? ArrayPool<byte>.Shared.Rent(size) : s_large.Rent(size);
     }
 
+    /// <summary>Never runs out of memory, so an owner can call it in the middle of changing its state.</summary>
     public static void Return(byte[] buffer)
     {
-        if (buffer.Length > MaxSmallBytes)
+        try
         {
-            s_large.Return(buffer);
+            if (buffer.Length > MaxSmallBytes)
+            {
+                s_large.Return(buffer);
+            }
+            else
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
+            }
         }
-        else
+        catch (OutOfMemoryException)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            // A pool allocates to keep a buffer, such as a thread's first one. The buffer is collected instead.
         }
     }
 }
