@@ -123,7 +123,7 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
             _target = default;
             EndPending();
         }
-        else if (isLast && IsPending)
+        else if (isLast && IsPending && _error is null)
         {
             _target = default;
             OnEndRead();
