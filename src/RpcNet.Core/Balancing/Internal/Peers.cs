@@ -33,7 +33,7 @@ internal struct Peers
     {
         Calls += other.Calls;
         Failures += other.Failures;
-        Working += Math.Min(callsInFlight, 1);
+        Working += Math.Clamp(callsInFlight, 0, 1);
         HaveAnswered |= other.LastAnswer.IsAfter(since);
         if (other.LastFailure.IsAfter(since))
         {
