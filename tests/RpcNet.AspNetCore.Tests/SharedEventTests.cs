@@ -19,12 +19,13 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
             const socket = new WebSocket(`ws://${location.host}/hub`);
             const send = message => socket.send(JSON.stringify(message) + '\x1e');
             const output = document.body.appendChild(document.createElement('output'));
-            window.invoke = target => send({ type: 1, target, arguments: [] });
+            window.invoke = target => send({ type: 1, invocationId: target, target, arguments: [] });
             socket.onopen = () => send({ protocol: 'json', version: 1 });
             socket.onmessage = event => {
                 connected();
                 const messages = event.data.split('\x1e').filter(Boolean).map(text => JSON.parse(text));
                 messages.filter(m => m.type === 1).forEach(m => output.textContent = m.arguments[0]);
+                messages.filter(m => m.error).forEach(m => output.textContent = m.error);
             };
         })
         """;
@@ -93,7 +94,7 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
 
     /// <summary>.NET then can't generate the type of RpcNet's hub filter.</summary>
     [Fact(Timeout = 120_000)]
-    public async Task Hub_WithoutStackTraceSupport_CallsAsNobody()
+    public async Task Hub_WithoutStackTraceSupport_StartsAndForwardsNoUser()
     {
         var program = Path.Combine(Repository.Binaries(Repository.Assets, App), App);
         var settings = JsonNode.Parse(await File.ReadAllTextAsync($"{program}.runtimeconfig.json"))!;
@@ -106,7 +107,8 @@ public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
         await bob.Page.EvaluateAsync(ConnectToHub);
         await bob.Page.EvaluateAsync("() => invoke('Watch')");
 
-        await Expect(bob.Page.Locator("output")).ToHaveTextAsync("nobody");
+        // The site's own filter refuses the call if the worker doesn't see Bob.
+        await Expect(bob.Page.Locator("output")).ToContainTextAsync("Unknown account.");
     }
 
     public ValueTask DisposeAsync() => _site.DisposeAsync();
