@@ -36,9 +36,14 @@ internal class HubScopes : DispatchProxy
     /// <summary>Adds the filter to all hubs, once.</summary>
     public static void Add(IServiceCollection services)
     {
+        // The AOT compiler removes the proxy only if the feature is checked in the condition itself.
+        if (!RuntimeFeature.IsDynamicCodeSupported || !HasStackTraces)
+        {
+            return;
+        }
+
         var isAdded = services.Any(static entry => entry.ServiceType == typeof(IsAdded));
-        var canGenerateTypes = RuntimeFeature.IsDynamicCodeSupported && HasStackTraces;
-        if (canGenerateTypes && !isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
+        if (!isAdded && Type.GetType($"{SignalR}.HubOptions{InSignalR}") is { } options)
         {
             typeof(HubScopes).GetMethod(nameof(AddTo), BindingFlags.NonPublic | BindingFlags.Static)!
                 .MakeGenericMethod(options).Invoke(obj: null, [services]);
