@@ -18,6 +18,9 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
     /// <summary>What the process must have allocated in all before the next collection.</summary>
     private long _nextCollection;
 
+    /// <summary>The size of the heap after the last forced collection.</summary>
+    private long _survivingBytes = long.MaxValue;
+
     private long _otherBytes = long.MaxValue;
     private int _collections;
 
@@ -35,17 +38,19 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
 
     public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 
-    public bool IsNearlyFull() => MeasureWithLittleGarbage() >= NearlyFullBytes;
+    /// <remarks>Running calls then fail, so garbage and idle buffers from after the last forced collection don't decide it.</remarks>
+    public bool IsNearlyFull() => Math.Min(MeasureWithLittleGarbage(), Volatile.Read(ref _survivingBytes)) >= NearlyFullBytes;
 
     /// <summary>Returns what calls can hold until the heap is nearly full, beside the application's own data.</summary>
     /// <param name="heldBytes">What calls hold in the heap now.</param>
     /// <remarks>Garbage only adds to the heap, so the smallest size since the last full collection is the best estimate.</remarks>
     public long FindSpace(long heldBytes)
     {
-        var other = MeasureWithLittleGarbage() - heldBytes;
-        var collections = countCollections?.Invoke() ?? 0;
         lock (_gate)
         {
+            // Outside of the lock, a size from before a collection could replace the one from after it.
+            var other = MeasureWithLittleGarbage() - heldBytes;
+            var collections = countCollections?.Invoke() ?? 0;
             _otherBytes = collections == _collections ? Math.Min(_otherBytes, other) : other;
             _collections = collections;
             return NearlyFullBytes - _otherBytes;
@@ -71,10 +76,11 @@ internal sealed class HeapRoom(long limit, Func<long> measure, Action? collect =
         lock (_gate)
         {
             var allocated = GC.GetTotalAllocatedBytes();
-            if (allocated >= _nextCollection)
+            if (collect is not null && allocated >= _nextCollection)
             {
                 _nextCollection = allocated + (limit / 32);
-                collect?.Invoke();
+                collect();
+                Volatile.Write(ref _survivingBytes, measure());
             }
         }
     }

@@ -149,6 +149,19 @@ public sealed class MemoryGateTests
     }
 
     [Fact]
+    public void RunningCalls_WithGarbageSinceTheLastCollection_GoOn()
+    {
+        _heap = 180 * MiB;
+        var budget = new MemoryBudget(stated: null, new HeapRoom(192 * MiB, () => _heap, collect: () => _heap = 154 * MiB));
+        budget.Add(60 * MiB);
+        Assert.False(budget.IsExhausted());
+
+        _heap += 4 * MiB;
+
+        Assert.False(budget.IsExhausted());
+    }
+
+    [Fact]
     public void Counters_ClosedWhileOthersChangeThem_GiveEverythingBack()
     {
         var calls = Enumerable.Range(0, 200).Select(_ => Open()).ToList();
