@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Lifetime;
@@ -133,6 +134,12 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         {
             // Moq, NSubstitute and FakeItEasy make such proxies. Unlike a decorator, a mock has no other object as its target.
             return (castle.GetMethod("DynProxyGetTarget")?.Invoke(proxy, parameters: null) ?? proxy) == proxy;
+        }
+
+        // Native AOT doesn't keep an assembly's references.
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            return false;
         }
 
         var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
