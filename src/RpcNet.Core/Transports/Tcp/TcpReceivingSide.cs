@@ -111,6 +111,11 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
                 OnRead(direct);
             }
         }
+        else if (IsPending)
+        {
+            // Failing the read ran out of memory. After the stream's end, the connection could no longer find it.
+            Fail(_error);
+        }
 
         if (isLast)
         {
@@ -123,7 +128,7 @@ internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<in
             _target = default;
             EndPending();
         }
-        else if (isLast && IsPending && _error is null)
+        else if (isLast && IsPending)
         {
             _target = default;
             OnEndRead();
