@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Lifetime;
@@ -136,13 +135,15 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
             return (castle.GetMethod("DynProxyGetTarget")?.Invoke(proxy, parameters: null) ?? proxy) == proxy;
         }
 
-        // Native AOT doesn't keep an assembly's references.
-        if (!RuntimeFeature.IsDynamicCodeSupported)
+        var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
+        try
         {
+            return code is { IsDynamic: false } && code.GetReferencedAssemblies().Any(name => name.Name == other.Assembly.GetName().Name);
+        }
+        catch (PlatformNotSupportedException)
+        {
+            // Native AOT doesn't keep an assembly's references.
             return false;
         }
-
-        var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
-        return code is { IsDynamic: false } && code.GetReferencedAssemblies().Any(name => name.Name == other.Assembly.GetName().Name);
     }
 }
