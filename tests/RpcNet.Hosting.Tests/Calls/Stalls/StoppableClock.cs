@@ -1,0 +1,17 @@
+using RpcNet.Threading;
+
+namespace RpcNet.Hosting.Tests.Calls.Stalls;
+
+/// <summary>The system's clock, until the test stops it. A server's waits then last as long as a busy machine needs.</summary>
+internal sealed class StoppableClock : TimeProvider, ISimulatedProcess
+{
+    private long _stoppedAt = long.MaxValue;
+
+    public override long GetTimestamp() => Math.Min(base.GetTimestamp(), Volatile.Read(ref _stoppedAt));
+
+    public void Stop() => Volatile.Write(ref _stoppedAt, base.GetTimestamp());
+
+    public void Resume() => Volatile.Write(ref _stoppedAt, long.MaxValue);
+
+    public Task? TryCatchUpAtOnce() => null;
+}
