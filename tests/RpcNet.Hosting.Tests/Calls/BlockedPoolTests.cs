@@ -80,10 +80,9 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     [MemberData(nameof(Engines))]
     public async Task Calls_WhoseCallersLeftWhileThePoolWasBlocked_NeverStart(string engine)
     {
-        var time = new StoppableClock();
-        var server = await ServeAsync(engine, time: time);
+        await ServeAsync(engine);
 
-        Assert.Empty(await AbandonCallsAsync(server, time));
+        Assert.Empty(await AbandonCallsAsync());
     }
 
     /// <summary>This engine reads the request on time, so the request's timestamp doesn't show the stall.</summary>
@@ -249,8 +248,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     ];
 
     /// <summary>Returns the methods that have started although their callers had left.</summary>
-    /// <remarks>The clients share the blocked pool, so they can only tell the server afterward. Its clock waits for that.</remarks>
-    private async Task<string[]> AbandonCallsAsync(RpcServer server, StoppableClock time)
+    private async Task<string[]> AbandonCallsAsync()
     {
         var clock = await CreateClientAsync(TargetKind.Address, "connected");
         var kept = await CreateChannelAsync(TargetKind.Address, "connected");
@@ -265,12 +263,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
             {
                 abandoned.AddRange(Start(kept.CreateClient<IExchange>().WithTimeout(timeout), cancellation.Token));
-
-                // System.Net.Quic sends only once the pool is free. Such requests aren't late, and race with the disposal.
-                if (_transport is not SystemNetQuicTransport)
-                {
-                    abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
-                }
+                abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
             }
 
             awaited = kept.CreateClient<IExchange>().PingAsync().AsTask();
@@ -283,19 +276,15 @@ public sealed class BlockedPoolTests : IAsyncDisposable
                 started.Enqueue(call.Method.FullName);
                 return default;
             };
-            time.Stop();
         }
 
         await Task.WhenAll(abandoned)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await Eventually.True(() => server.CallsInFlight <= (awaited.IsCompleted ? 0 : 1));
-        time.Resume();
         await awaited;
         return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
     }
 
-    private async Task<RpcServer> ServeAsync(
-        string engine, bool isAgent = false, Ngtcp2TransportOptions? ngtcp2 = null, TimeProvider? time = null)
+    private async Task ServeAsync(string engine, bool isAgent = false, Ngtcp2TransportOptions? ngtcp2 = null)
     {
         var obstacle = engine switch
         {
@@ -305,16 +294,13 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         };
         Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
         _transport = engine == "Ngtcp2" ? new Ngtcp2Transport(ngtcp2) : engine == "Tcp" ? new TcpTransport { AllowTls12 = Needs.Tls12 } : new SystemNetQuicTransport();
-        var services = new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs());
-        var server = new RpcServer(services, new RpcServerOptions(), timeProvider: time);
         var listener = await RpcListener.StartAsync(
             isAgent ? new AgentTransport(_transport) : _transport,
             new IPEndPoint(IPAddress.Loopback, 0),
             new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
-            [server]);
+            [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs()), new RpcServerOptions())]);
         _owned.Push(listener);
         _server = listener.LocalEndPoint;
-        return server;
     }
 
     private async Task<IExchange> CreateClientAsync(TargetKind target, string state) =>
