@@ -76,13 +76,46 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         Assert.InRange(starts, 1, later.Length);
     }
 
+    /// <summary>The clients share the blocked pool, so they can only tell the server afterward. Its clock waits for that.</summary>
     [Theory]
     [MemberData(nameof(Engines))]
-    public async Task Calls_WhoseCallersLeftWhileThePoolWasBlocked_NeverStart(string engine)
+    public async Task LateCalls_WhoseCallersLeaveWhileThePoolIsBlocked_NeverStart(string engine)
     {
-        await ServeAsync(engine);
+        var time = new StoppableClock();
+        var server = await ServeAsync(engine, time: time);
+        var kept = (await CreateChannelAsync(TargetKind.Address, "connected")).CreateClient<IExchange>();
+        var disposed = await CreateChannelAsync(TargetKind.Address, "connected");
+        using var cancellation = new CancellationTokenSource();
+        ConcurrentQueue<string> started = [];
+        _exchange.OnCall = (call, _) =>
+        {
+            started.Enqueue(call.Method.Name);
+            return default;
+        };
+        await Eventually.True(() => server.CallsInFlight == 0);
+        time.JumpAndStop(seconds: 10);
+        var awaited = kept.PingAsync().AsTask();
+        List<Task> abandoned = [];
+        foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
+        {
+            abandoned.AddRange(Start(kept.WithTimeout(timeout), cancellation.Token));
+            abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
+        }
 
-        Assert.Empty(await AbandonCallsAsync());
+        await Eventually.True(() => server.CallsInFlight == abandoned.Count + 1);
+        using (new BlockedPool())
+        {
+            cancellation.Cancel();
+            abandoned.Add(disposed.DisposeAsync().AsTask());
+        }
+
+        await Task.WhenAll(abandoned)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Eventually.True(() => server.CallsInFlight == 1);
+        time.Resume();
+        await awaited;
+
+        Assert.Equal(["Ping"], started);
     }
 
     /// <summary>This engine reads the request on time, so the request's timestamp doesn't show the stall.</summary>
@@ -247,44 +280,8 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         client.ReadAsync(new Message(new byte[300_000]), token).AsTask(),
     ];
 
-    /// <summary>Returns the methods that have started although their callers had left.</summary>
-    private async Task<string[]> AbandonCallsAsync()
-    {
-        var clock = await CreateClientAsync(TargetKind.Address, "connected");
-        var kept = await CreateChannelAsync(TargetKind.Address, "connected");
-        var disposed = await CreateChannelAsync(TargetKind.Address, "connected");
-        await Task.WhenAll(Start(kept.CreateClient<IExchange>()));
-        using var cancellation = new CancellationTokenSource();
-        ConcurrentQueue<string> started = [];
-        List<Task> abandoned = [];
-        Task awaited;
-        using (var pool = new BlockedPool())
-        {
-            foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
-            {
-                abandoned.AddRange(Start(kept.CreateClient<IExchange>().WithTimeout(timeout), cancellation.Token));
-                abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
-            }
-
-            awaited = kept.CreateClient<IExchange>().PingAsync().AsTask();
-            var expiring = clock.CallAsync(RpcMethodKind.Bidirectional, new Message([]));
-            Assert.True(pool.WaitFor(() => expiring.IsCompleted));
-            cancellation.Cancel();
-            abandoned.Add(disposed.DisposeAsync().AsTask());
-            _exchange.OnCall = (call, _) =>
-            {
-                started.Enqueue(call.Method.FullName);
-                return default;
-            };
-        }
-
-        await Task.WhenAll(abandoned)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await awaited;
-        return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
-    }
-
-    private async Task ServeAsync(string engine, bool isAgent = false, Ngtcp2TransportOptions? ngtcp2 = null)
+    private async Task<RpcServer> ServeAsync(
+        string engine, bool isAgent = false, Ngtcp2TransportOptions? ngtcp2 = null, TimeProvider? time = null)
     {
         var obstacle = engine switch
         {
@@ -294,13 +291,16 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         };
         Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
         _transport = engine == "Ngtcp2" ? new Ngtcp2Transport(ngtcp2) : engine == "Tcp" ? new TcpTransport { AllowTls12 = Needs.Tls12 } : new SystemNetQuicTransport();
+        var services = new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs());
+        var server = new RpcServer(services, new RpcServerOptions(), timeProvider: time);
         var listener = await RpcListener.StartAsync(
             isAgent ? new AgentTransport(_transport) : _transport,
             new IPEndPoint(IPAddress.Loopback, 0),
             new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
-            [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs()), new RpcServerOptions())]);
+            [server]);
         _owned.Push(listener);
         _server = listener.LocalEndPoint;
+        return server;
     }
 
     private async Task<IExchange> CreateClientAsync(TargetKind target, string state) =>
