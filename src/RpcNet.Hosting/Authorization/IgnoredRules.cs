@@ -124,7 +124,6 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     }
 
     /// <summary>Whether a test serves a mock, or code of its own project, in place of a class of the application.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Only tests get here.")]
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only tests get here.")]
     private bool IsFakeOf(Type other)
     {
@@ -136,14 +135,7 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         }
 
         var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
-        try
-        {
-            return code is { IsDynamic: false } && code.GetReferencedAssemblies().Any(name => name.Name == other.Assembly.GetName().Name);
-        }
-        catch (PlatformNotSupportedException)
-        {
-            // Native AOT doesn't keep an assembly's references.
-            return false;
-        }
+        return code is { IsDynamic: false }
+            && Implementations.FindReferences(code)?.Any(name => name.Name == other.Assembly.GetName().Name) == true;
     }
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.Hosting.Authorization;
@@ -21,6 +20,9 @@ internal static class Implementations
         return scanned.Union(Registered(services).Where(type => Implements(type, contract)));
     }
 
+    /// <summary>Returns null in a native program, which can't list references but has all assemblies loaded.</summary>
+    public static AssemblyName[]? FindReferences(Assembly assembly) => KeptClasses.IsNative ? null : assembly.GetReferencedAssemblies();
+
     /// <summary>Returns the classes that registrations name.</summary>
     private static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
         ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()
@@ -37,8 +39,7 @@ internal static class Implementations
         var pending = new Stack<Assembly>(loaded.Append(contract.Assembly));
         for (var seen = new HashSet<Assembly>(); pending.TryPop(out var assembly);)
         {
-            // Native code can't list an assembly's references, but has all assemblies loaded.
-            var references = RuntimeFeature.IsDynamicCodeSupported ? assembly.GetReferencedAssemblies() : null;
+            var references = FindReferences(assembly);
             var knowsContract = assembly == contract.Assembly || references?.Any(r => r.Name == own) != false;
             if (knowsContract && seen.Add(assembly))
             {

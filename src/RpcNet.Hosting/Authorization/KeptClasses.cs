@@ -12,7 +12,7 @@ namespace RpcNet.Hosting.Authorization;
 internal static class KeptClasses
 {
     /// <summary>A project with PublishAot has no dynamic code under "dotnet run" either, but there it has all its metadata.</summary>
-    private static readonly bool IsNative = !RuntimeFeature.IsDynamicCodeSupported && !typeof(object).HasMetadataToken();
+    public static readonly bool IsNative = !RuntimeFeature.IsDynamicCodeSupported && !typeof(object).HasMetadataToken();
 
     public static void Add([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] Type type)
     {
