@@ -51,6 +51,9 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
         }
     }
 
+    /// <summary>A write is still pending after an error if failing it ran out of memory.</summary>
+    private bool CanAbort => !Control.HasSendingEnded && (_error is null || IsPending);
+
     private bool HasDataToSend => _backlog.Count > 0 || !_unsent.IsEmpty ? _sendCredit > 0 : IsPending;
 
     /// <summary>Makes the stream urgent. It needs no lock.</summary>
@@ -181,7 +184,7 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
             throw Failures.Violation($"it stopped stream {Id}, on which it sends");
         }
 
-        if (!Control.HasSendingEnded && _error is null)
+        if (CanAbort)
         {
             Fail(Aborted(code));
             SendReset(code);
@@ -201,7 +204,7 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
     /// <summary>Gives up writing, and resets the stream.</summary>
     public void Abort(long errorCode)
     {
-        if (!Control.HasSendingEnded && _error is null)
+        if (CanAbort)
         {
             Fail(Disposed("Writing"));
             SendReset(errorCode);
