@@ -135,7 +135,6 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         }
 
         var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
-        return code is { IsDynamic: false }
-            && Implementations.FindReferences(code)?.Any(name => name.Name == other.Assembly.GetName().Name) == true;
+        return code is { IsDynamic: false } && code != other.Assembly && ApplicationAssemblies.IsOfTests(code);
     }
 }

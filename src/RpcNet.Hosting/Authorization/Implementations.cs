@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -20,9 +19,6 @@ internal static class Implementations
         return scanned.Union(Registered(services).Where(type => Implements(type, contract)));
     }
 
-    /// <summary>Returns null in a native program, which can't list references but has all assemblies loaded.</summary>
-    public static AssemblyName[]? FindReferences(Assembly assembly) => KeptClasses.IsNative ? null : assembly.GetReferencedAssemblies();
-
     /// <summary>Returns the classes that registrations name.</summary>
     private static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
         ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()
@@ -35,52 +31,21 @@ internal static class Implementations
     {
         var own = contract.Assembly.GetName().Name;
         var found = new List<Type>();
-        var loaded = AppDomain.CurrentDomain.GetAssemblies().Where(IsOfApplication);
-        var pending = new Stack<Assembly>(loaded.Append(contract.Assembly));
+        var pending = new Stack<Assembly>(ApplicationAssemblies.Loaded.Append(contract.Assembly));
         for (var seen = new HashSet<Assembly>(); pending.TryPop(out var assembly);)
         {
-            var references = FindReferences(assembly);
+            var references = ApplicationAssemblies.FindReferences(assembly);
             var knowsContract = assembly == contract.Assembly || references?.Any(r => r.Name == own) != false;
             if (knowsContract && seen.Add(assembly))
             {
                 found.AddRange(GetTypes(assembly).Where(t => Implements(t, contract)));
 
                 // An assembly that only a factory uses isn't loaded yet.
-                references?.Where(IsOfApplication).Select(Load).OfType<Assembly>().ToList().ForEach(pending.Push);
+                ApplicationAssemblies.LoadReferences(assembly).ForEach(pending.Push);
             }
         }
 
         return [.. found];
-    }
-
-    /// <summary>Listing the types of RpcNet and its libraries would take a native program megabytes.</summary>
-    private static bool IsOfApplication(AssemblyName name) => name.Name?.Split('.')
-        is not (["System" or "Microsoft" or "PolyType", ..] or ["Nerdbank", "MessagePack"]
-            or ["RpcNet", "Abstractions" or "Core" or "Cluster" or "Hosting"] or ["RpcNet", "Transports", "Ngtcp2"]);
-
-    private static bool IsOfApplication(Assembly assembly)
-    {
-        try
-        {
-            return !assembly.IsDynamic && IsOfApplication(assembly.GetName());
-        }
-        catch (CultureNotFoundException)
-        {
-            // Native AOT lists assemblies of translations even if the program has no cultures.
-            return false;
-        }
-    }
-
-    private static Assembly? Load(AssemblyName name)
-    {
-        try
-        {
-            return Assembly.Load(name);
-        }
-        catch (Exception e) when (e is IOException or BadImageFormatException)
-        {
-            return null;
-        }
     }
 
     private static IEnumerable<Type> GetTypes(Assembly assembly)
