@@ -17,14 +17,20 @@ internal static class ApplicationAssemblies
     public static List<Assembly> LoadReferences(Assembly assembly) =>
         [.. (FindReferences(assembly) ?? []).Where(IsOfApplication).Select(Load).OfType<Assembly>()];
 
-    /// <summary>Whether an assembly uses RpcNet.Testing, itself or through a library of fixtures.</summary>
-    public static bool IsOfTests(Assembly assembly)
+    /// <summary>Returns an assembly and those of the application that it refers to, directly or through others.</summary>
+    public static HashSet<Assembly> ListUsed(Assembly assembly)
     {
-        HashSet<Assembly> seen = [];
-        return UsesTesting(assembly);
+        HashSet<Assembly> used = [];
+        Add(assembly);
+        return used;
 
-        bool UsesTesting(Assembly user) =>
-            seen.Add(user) && (user.GetName().Name == "RpcNet.Testing" || LoadReferences(user).Exists(UsesTesting));
+        void Add(Assembly user)
+        {
+            if (used.Add(user))
+            {
+                LoadReferences(user).ForEach(Add);
+            }
+        }
     }
 
     /// <summary>Listing the types of RpcNet and its libraries would take a native program megabytes.</summary>

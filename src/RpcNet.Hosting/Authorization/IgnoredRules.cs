@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Lifetime;
@@ -15,10 +14,15 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     private readonly RpcNetRegistration _process = services.GetRequiredService<RpcNetRegistration>();
     private readonly List<RpcMethod> _methods = [];
 
+    /// <summary>The classes with a problem unless a test's factory creates a fake, which only a call shows.</summary>
+    private readonly List<(Type Other, string Problem)> _undecided = [];
+
     /// <summary>The problem of each class whose object has got a call; null for none.</summary>
     private readonly ConcurrentDictionary<Type, string?> _created = new();
 
     private RpcNetSettings Settings => services.GetRequiredService<RpcNetSettings>();
+
+    private TestHostMarker? Test => services.GetService<TestHostMarker>();
 
     public void Add(RpcMethod method) => _methods.Add(method);
 
@@ -27,9 +31,19 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     {
         foreach (var other in Implementations.Find(served.Contract, _process.Services))
         {
-            if (!IsUnreachable(other) && DescribeIfReadable(other) is { } problem)
+            if (IsUnreachable(other) || DescribeIfReadable(other) is not { } problem)
             {
-                yield return $"{problem} If no call gets there, add \"{other.Name}\" to {Settings.Section}:Authorization:UnreachableClasses.";
+                continue;
+            }
+
+            problem += $" If no call gets there, add \"{other.Name}\" to {Settings.Section}:Authorization:UnreachableClasses.";
+            if (MayFactoryCreateFakeOf(other))
+            {
+                _undecided.Add((other, problem));
+            }
+            else
+            {
+                yield return problem;
             }
         }
     }
@@ -39,11 +53,19 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     public void Check(object service)
     {
         var type = service.GetType();
-        if (type != served.Declared && _created.GetOrAdd(type, static (t, self) => self.Describe(t), this) is { } problem)
+        if (type == served.Declared && _undecided.Count == 0)
+        {
+            return;
+        }
+
+        if (_created.GetOrAdd(type, static (_, call) => call.Rules.DescribeCreated(call.Service), (Rules: this, Service: service)) is { } problem)
         {
             throw new InvalidOperationException(problem);
         }
     }
+
+    private string? DescribeCreated(object service) =>
+        Describe(service.GetType()) ?? _undecided.Find(entry => !TestFakes.IsFake(service.GetType(), service, entry.Other)).Problem;
 
     /// <summary>A class whose dependencies are missing mustn't stop a server that doesn't use it.</summary>
     private string? DescribeIfReadable(Type other)
@@ -107,34 +129,24 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         return isListed || isOfAnotherServer || IsReplacedByTest(other);
     }
 
-    private bool IsReplacedByTest(Type other) => services.GetService<TestHostMarker>() is { } test && (test.IsStandIn || IsFakeOf(other));
+    private bool IsReplacedByTest(Type other)
+    {
+        if (Test is { IsStandIn: false } && served.FindRegisteredClass() is { } type)
+        {
+            return TestFakes.IsFake(type, served.FindDescriptor()?.ImplementationInstance, other);
+        }
+
+        return Test is { IsStandIn: true };
+    }
+
+    private bool MayFactoryCreateFakeOf(Type other) => Test is not null
+        && served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType is { } code && TestFakes.MayHoldFakes(code.Assembly, other);
 
     private bool IsServedElsewhere(Type other) => _process.Servers.Values.Append(_process.Server)
         .SelectMany(static server => server.Members.Values.OfType<ServedObject>())
         .Any(elsewhere => elsewhere.Contract == served.Contract && elsewhere.Classes.Contains(other));
 
     /// <summary>Whether the served object comes from a factory, or its constructor can get another class from the container.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = ContractMethods.Kept)]
-    private bool MayBeGiven(Type other)
-    {
-        return served.FindRegisteredClass()?.GetConstructors().SelectMany(static c => c.GetParameters()).Any(p => Provides(p.ParameterType)) ?? true;
-
-        bool Provides(Type type) => type.IsAssignableFrom(other) || type == typeof(IServiceProvider) || type == typeof(IServiceScopeFactory)
-            || type.GenericTypeArguments.Any(Provides);
-    }
-
-    /// <summary>Whether a test serves a mock, or code of its own project, in place of a class of the application.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only tests get here.")]
-    private bool IsFakeOf(Type other)
-    {
-        var descriptor = served.FindDescriptor();
-        if (descriptor?.ImplementationInstance is { } proxy && proxy.GetType().GetInterface("Castle.DynamicProxy.IProxyTargetAccessor") is { } castle)
-        {
-            // Moq, NSubstitute and FakeItEasy make such proxies. Unlike a decorator, a mock has no other object as its target.
-            return (castle.GetMethod("DynProxyGetTarget")?.Invoke(proxy, parameters: null) ?? proxy) == proxy;
-        }
-
-        var code = (served.FindRegisteredClass() ?? descriptor?.ImplementationFactory?.Method.DeclaringType)?.Assembly;
-        return code is { IsDynamic: false } && code != other.Assembly && ApplicationAssemblies.IsOfTests(code);
-    }
+    private bool MayBeGiven(Type other) =>
+        served.FindRegisteredClass() is not { } type || Implementations.ListInputs(type).Any(input => Implementations.Provides(input, other));
 }

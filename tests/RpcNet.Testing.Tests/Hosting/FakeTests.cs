@@ -1,31 +1,84 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Aot.Library;
+using Castle.DynamicProxy;
 using Layers.App;
+using Layers.Contracts;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting;
 
 namespace RpcNet.Testing.Tests.Hosting;
 
-/// <summary>A fake in the test's project can stand in for a class of the application that has [Authorize], in any layer.</summary>
+/// <summary>A fake can stand in for a class of the application that has [Authorize]. What may pass calls to that class can't.</summary>
 public sealed class FakeTests
 {
-    [Fact]
-    public async Task Fake_ForAClassWithRules_Answers()
-    {
-        await using var host = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IDoor, FakeDoor>());
+    private const string Problem = "[Authorize] of GuardedDoor doesn't apply";
 
-        Assert.Equal("fake", await host.CreateClient<IDoor>().OpenAsync(TestContext.Current.CancellationToken));
+    private static readonly Dictionary<string, Action<IRpcNetBuilder>> Fakes = new()
+    {
+        ["class"] = static rpc => rpc.AddService<IDoor, FakeDoor>(),
+        ["object"] = static rpc => rpc.AddService<IDoor>(new ScriptedDoor(["fake"])),
+        ["factory"] = static rpc => AddFactory(rpc, static () => new FakeDoor()),
+        ["factory of a named class"] = static rpc => rpc.AddService<IDoor, FakeDoor>().Services.AddScoped(static _ => new FakeDoor()),
+        ["library's class"] = static rpc => rpc.AddService<IDoor, SharedFake>(),
+        ["library's class from a factory"] = static rpc => AddFactory(rpc, static () => new SharedFake()),
+        ["library's factory"] = static rpc => SharedFake.Register(rpc.AddService<IDoor, IDoor>().Services),
+    };
+
+    private static readonly Dictionary<string, Func<IDoor>> Decorators = new()
+    {
+        ["application's"] = static () => new OuterDoor(),
+        ["library's"] = static () => new SharedDecorator(OuterDoor.CreateInner),
+        ["test's"] = static () => new Spy(OuterDoor.CreateInner()),
+        ["interceptor"] = static () => new ProxyGenerator().CreateInterfaceProxyWithTarget(OuterDoor.CreateInner()),
+    };
+
+    public static TheoryData<string> FakeNames => [.. Fakes.Keys];
+
+    public static TheoryData<string> DecoratorNames => [.. Decorators.Keys];
+
+    [Theory]
+    [MemberData(nameof(FakeNames))]
+    public async Task Fake_ForAClassWithRules_Answers(string fake)
+    {
+        await using var host = await StartAsync(Fakes[fake]);
+
+        Assert.Equal("fake", await host.CreateClient<IDoor>().OpenAsync());
     }
 
     [Fact]
-    public async Task Decorator_OfTheApplication_IsNoFake()
+    public async Task Mock_FromTheTestsFactory_Answers()
+    {
+        var mock = new ProxyGenerator().CreateInterfaceProxyWithoutTarget<IDoor>(new Answering());
+        await using var host = await StartAsync(rpc => AddFactory(rpc, () => mock));
+
+        Assert.Equal("fake", await host.CreateClient<IDoor>().OpenAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(DecoratorNames))]
+    public async Task Decorator_OfAClassWithRules_StopsTheStart(string decorator)
+    {
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => StartAsync(rpc => rpc.AddService(Decorators[decorator]())));
+
+        Assert.Contains(Problem, e.Message);
+    }
+
+    [Fact]
+    public async Task Factory_OfTheApplication_StopsTheStart()
     {
         var e = await Assert.ThrowsAsync<RpcNetStartupException>(
-            static () => RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IDoor, OuterDoor>()));
+            static () => StartAsync(static rpc => OuterDoor.Register(rpc.AddService<IDoor, IDoor>().Services)));
 
-        Assert.Contains("[Authorize] of GuardedDoor doesn't apply", e.Message);
+        Assert.Contains(Problem, e.Message);
     }
+
+    [Theory]
+    [MemberData(nameof(DecoratorNames))]
+    public Task Decorator_FromTheTestsFactory_GetsNoCall(string decorator) => AssertRefusedAsync(rpc => AddFactory(rpc, Decorators[decorator]));
+
+    [Fact]
+    public Task NamedDecorator_FromTheTestsFactory_GetsNoCall() =>
+        AssertRefusedAsync(static rpc => rpc.AddService<IDoor, OuterDoor>().Services.AddScoped(static _ => new OuterDoor()));
 
     /// <summary>PublishAot sets this switch even where the JIT compiler runs the program.</summary>
     [Fact]
@@ -40,16 +93,45 @@ public sealed class FakeTests
         var start = new ProcessStartInfo("dotnet",
         [
             "exec", "--runtimeconfig", changed, program, "-noColor",
-            "-method", $"*{nameof(Fake_ForAClassWithRules_Answers)}", "-method", $"*{nameof(Decorator_OfTheApplication_IsNoFake)}",
+            "-method", $"*{nameof(Fake_ForAClassWithRules_Answers)}", "-method", $"*{nameof(Factory_OfTheApplication_StopsTheStart)}",
         ]);
         start.Environment["RPCNET_TESTS"] = "all";
         start.Environment["RPCNET_PART"] = null;
 
-        Assert.Contains("Total: 2, Errors: 0, Failed: 0, Skipped: 0", await Shell.RunAsync(start, TimeSpan.FromMinutes(2)));
+        Assert.Contains($"Total: {Fakes.Count + 1}, Errors: 0, Failed: 0, Skipped: 0", await Shell.RunAsync(start, TimeSpan.FromMinutes(2)));
     }
 
-    private sealed class FakeDoor : Door
+    private static Task<RpcTestHost> StartAsync(Action<IRpcNetBuilder> configure) => RpcTestHost.StartAsync(builder =>
+        configure(builder.Services.Configure<RpcNetOptions>(static o => o.Server.EnableDetailedErrors = true).AddRpcNet()));
+
+    private static void AddFactory(IRpcNetBuilder rpc, Func<IDoor> create) => rpc.AddService<IDoor, IDoor>().Services.AddScoped(_ => create());
+
+    private static async Task AssertRefusedAsync(Action<IRpcNetBuilder> configure)
     {
-        public override Task<string> OpenAsync(CancellationToken cancellationToken) => Task.FromResult("fake");
+        await using var host = await StartAsync(configure);
+
+        var e = await Assert.ThrowsAsync<RpcFaultException>(host.CreateClient<IDoor>().OpenAsync);
+
+        Assert.Contains(Problem, e.ToString());
+    }
+
+    private sealed class FakeDoor : IDoor
+    {
+        public Task<string> OpenAsync() => Task.FromResult("fake");
+    }
+
+    private sealed class ScriptedDoor(List<object> answers) : IDoor
+    {
+        public Task<string> OpenAsync() => Task.FromResult((string)answers[0]);
+    }
+
+    private sealed class Spy(IDoor inner) : IDoor
+    {
+        public Task<string> OpenAsync() => inner.OpenAsync();
+    }
+
+    private sealed class Answering : IInterceptor
+    {
+        public void Intercept(IInvocation invocation) => invocation.ReturnValue = Task.FromResult("fake");
     }
 }

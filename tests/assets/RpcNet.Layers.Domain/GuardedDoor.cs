@@ -1,10 +1,10 @@
-using Aot.Library;
+using Layers.Contracts;
 using Microsoft.AspNetCore.Authorization;
 
 namespace Layers.Domain;
 
-public sealed class GuardedDoor : Door
+public sealed class GuardedDoor : IDoor
 {
     [Authorize(Roles = "admin")]
-    public override Task<string> OpenAsync(CancellationToken cancellationToken) => base.OpenAsync(cancellationToken);
+    public Task<string> OpenAsync() => Task.FromResult("open");
 }
