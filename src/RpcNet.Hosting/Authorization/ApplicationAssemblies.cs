@@ -17,20 +17,14 @@ internal static class ApplicationAssemblies
     public static List<Assembly> LoadReferences(Assembly assembly) =>
         [.. (FindReferences(assembly) ?? []).Where(IsOfApplication).Select(Load).OfType<Assembly>()];
 
-    /// <summary>Returns an assembly and those of the application that it refers to, directly or through others.</summary>
-    public static HashSet<Assembly> ListUsed(Assembly assembly)
+    /// <summary>Whether an assembly uses RpcNet.Testing, itself or through a library of fixtures.</summary>
+    public static bool IsOfTests(Assembly assembly)
     {
-        HashSet<Assembly> used = [];
-        Add(assembly);
-        return used;
+        HashSet<Assembly> seen = [];
+        return UsesTesting(assembly);
 
-        void Add(Assembly user)
-        {
-            if (used.Add(user))
-            {
-                LoadReferences(user).ForEach(Add);
-            }
-        }
+        bool UsesTesting(Assembly user) =>
+            seen.Add(user) && (user.GetName().Name == "RpcNet.Testing" || LoadReferences(user).Exists(UsesTesting));
     }
 
     /// <summary>Listing the types of RpcNet and its libraries would take a native program megabytes.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Lifetime;
@@ -39,7 +40,7 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
             problem += $" If no call gets there, add \"{other.Name}\" to {Settings.Section}:Authorization:UnreachableClasses.";
             if (MayFactoryCreateFakeOf(other))
             {
-                _undecided.Add((other, problem));
+                _undecided.Add((FindOrigin(other), problem));
             }
             else
             {
@@ -64,8 +65,8 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         }
     }
 
-    private string? DescribeCreated(object service) =>
-        Describe(service.GetType()) ?? _undecided.Find(entry => !TestFakes.IsFake(service.GetType(), service, entry.Other)).Problem;
+    private string? DescribeCreated(object service) => Describe(service.GetType())
+        ?? _undecided.Find(entry => !TestFakes.IsFake(service.GetType(), service, served.Contract, entry.Other)).Problem;
 
     /// <summary>A class whose dependencies are missing mustn't stop a server that doesn't use it.</summary>
     private string? DescribeIfReadable(Type other)
@@ -133,20 +134,31 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     {
         if (Test is { IsStandIn: false } && served.FindRegisteredClass() is { } type)
         {
-            return TestFakes.IsFake(type, served.FindDescriptor()?.ImplementationInstance, other);
+            return TestFakes.IsFake(type, served.FindDescriptor()?.ImplementationInstance, served.Contract, FindOrigin(other));
         }
 
         return Test is { IsStandIn: true };
     }
 
     private bool MayFactoryCreateFakeOf(Type other) => Test is not null
-        && served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType is { } code && TestFakes.MayHoldFakes(code.Assembly, other);
+        && served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType is { } code
+        && TestFakes.MayHoldFakes(code.Assembly, FindOrigin(other));
+
+    /// <summary>Returns the class from which another one inherits its problem, so that a test's subclass counts as the real class.</summary>
+    private Type FindOrigin(Type other) =>
+        other.BaseType is { } parent && parent.IsAssignableTo(served.Contract) && DescribeIfReadable(parent) is not null ? FindOrigin(parent) : other;
 
     private bool IsServedElsewhere(Type other) => _process.Servers.Values.Append(_process.Server)
         .SelectMany(static server => server.Members.Values.OfType<ServedObject>())
         .Any(elsewhere => elsewhere.Contract == served.Contract && elsewhere.Classes.Contains(other));
 
     /// <summary>Whether the served object comes from a factory, or its constructor can get another class from the container.</summary>
-    private bool MayBeGiven(Type other) =>
-        served.FindRegisteredClass() is not { } type || Implementations.ListInputs(type).Any(input => Implementations.Provides(input, other));
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = ContractMethods.Kept)]
+    private bool MayBeGiven(Type other)
+    {
+        return served.FindRegisteredClass()?.GetConstructors().SelectMany(static c => c.GetParameters()).Any(p => Provides(p.ParameterType)) ?? true;
+
+        bool Provides(Type type) => type.IsAssignableFrom(other) || type == typeof(IServiceProvider) || type == typeof(IServiceScopeFactory)
+            || type.GenericTypeArguments.Any(Provides);
+    }
 }

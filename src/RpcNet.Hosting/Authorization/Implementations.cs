@@ -19,19 +19,6 @@ internal static class Implementations
         return scanned.Union(Registered(services).Where(type => Implements(type, contract)));
     }
 
-    /// <summary>Returns the types of the parameters of a class's constructors, and their type arguments.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = ContractMethods.Kept)]
-    public static IEnumerable<Type> ListInputs(Type type)
-    {
-        return type.GetConstructors().SelectMany(static c => c.GetParameters()).SelectMany(static p => WithArguments(p.ParameterType));
-
-        static IEnumerable<Type> WithArguments(Type input) => input.GenericTypeArguments.SelectMany(WithArguments).Prepend(input);
-    }
-
-    /// <summary>Whether a constructor's input may be an object of a class, or may fetch one from the container.</summary>
-    public static bool Provides(Type input, Type type) =>
-        input.IsAssignableFrom(type) || input == typeof(IServiceProvider) || input == typeof(IServiceScopeFactory);
-
     /// <summary>Returns the classes that registrations name.</summary>
     private static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
         ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()

@@ -3,12 +3,12 @@ using System.Reflection;
 
 namespace RpcNet.Hosting.Authorization;
 
-/// <summary>Tells the fakes in a test host from objects that may pass calls to the class that they replace.</summary>
+/// <summary>Tells the fakes in a test host from the application's classes, which are treated as in any other host.</summary>
 internal static class TestFakes
 {
-    /// <summary>Whether a class, or its object if that exists already, stands in for <paramref name="real"/>.</summary>
+    /// <summary>Whether a class, or its object if that exists already, stands in for <paramref name="real"/> and doesn't wrap it.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only tests get here.")]
-    public static bool IsFake(Type type, object? instance, Type real)
+    public static bool IsFake(Type type, object? instance, Type contract, Type real)
     {
         if (instance is not null && type.GetInterface("Castle.DynamicProxy.IProxyTargetAccessor") is { } castle)
         {
@@ -16,20 +16,10 @@ internal static class TestFakes
             return (castle.GetMethod("DynProxyGetTarget")?.Invoke(instance, parameters: null) ?? instance) == instance;
         }
 
-        // A fake takes its answers as objects.
         return MayHoldFakes(type.Assembly, real)
-            && !Implementations.ListInputs(type).Any(input => input != typeof(object) && Implementations.Provides(input, real));
+            && !type.GetConstructors().SelectMany(static c => c.GetParameters()).Any(p => p.ParameterType.IsAssignableTo(contract));
     }
 
-    /// <summary>Whether an assembly belongs to the tests, or is a library that can't name <paramref name="real"/>.</summary>
-    public static bool MayHoldFakes(Assembly code, Type real)
-    {
-        if (code.IsDynamic || code == real.Assembly || KeptClasses.IsNative)
-        {
-            return false;
-        }
-
-        var used = ApplicationAssemblies.ListUsed(code);
-        return !used.Contains(real.Assembly) || used.Any(static assembly => assembly.GetName().Name == "RpcNet.Testing");
-    }
+    /// <summary>A library without RpcNet.Testing doesn't count, because nothing tells its fakes from its decorators.</summary>
+    public static bool MayHoldFakes(Assembly code, Type real) => !code.IsDynamic && code != real.Assembly && ApplicationAssemblies.IsOfTests(code);
 }

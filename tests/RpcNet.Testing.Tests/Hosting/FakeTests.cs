@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using System.Security.Claims;
 using System.Text.Json.Nodes;
 using Castle.DynamicProxy;
 using Layers.App;
 using Layers.Contracts;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RpcNet.Hosting;
 
 namespace RpcNet.Testing.Tests.Hosting;
@@ -16,18 +18,16 @@ public sealed class FakeTests
     private static readonly Dictionary<string, Action<IRpcNetBuilder>> Fakes = new()
     {
         ["class"] = static rpc => rpc.AddService<IDoor, FakeDoor>(),
-        ["object"] = static rpc => rpc.AddService<IDoor>(new ScriptedDoor(["fake"])),
+        ["object"] = static rpc => rpc.AddService<IDoor>(new FakeDoor()),
+        ["class with dependencies"] = static rpc => rpc.AddService<IDoor, LoggingDoor>(),
         ["factory"] = static rpc => AddFactory(rpc, static () => new FakeDoor()),
         ["factory of a named class"] = static rpc => rpc.AddService<IDoor, FakeDoor>().Services.AddScoped(static _ => new FakeDoor()),
-        ["library's class"] = static rpc => rpc.AddService<IDoor, SharedFake>(),
-        ["library's class from a factory"] = static rpc => AddFactory(rpc, static () => new SharedFake()),
-        ["library's factory"] = static rpc => SharedFake.Register(rpc.AddService<IDoor, IDoor>().Services),
     };
 
     private static readonly Dictionary<string, Func<IDoor>> Decorators = new()
     {
         ["application's"] = static () => new OuterDoor(),
-        ["library's"] = static () => new SharedDecorator(OuterDoor.CreateInner),
+        ["library's"] = static () => new SharedDecorator { Inner = OuterDoor.CreateInner() },
         ["test's"] = static () => new Spy(OuterDoor.CreateInner()),
         ["interceptor"] = static () => new ProxyGenerator().CreateInterfaceProxyWithTarget(OuterDoor.CreateInner()),
     };
@@ -61,6 +61,41 @@ public sealed class FakeTests
         var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => StartAsync(rpc => rpc.AddService(Decorators[decorator]())));
 
         Assert.Contains(Problem, e.Message);
+    }
+
+    [Theory]
+    [InlineData("class")]
+    [InlineData("factory")]
+    public async Task Fake_BesideASubclassOfTheRealClass_Answers(string kind)
+    {
+        await using var host = await StartAsync(rpc => _ = kind switch
+        {
+            "class" => rpc.AddService<ILock, FakeLock>().Services,
+            _ => rpc.AddService<ILock, ILock>().Services.AddScoped<ILock>(static _ => new FakeLock()),
+        });
+
+        Assert.Equal("fake", await host.CreateClient<ILock>().TurnAsync());
+    }
+
+    [Fact]
+    public async Task Subclass_OfTheRealClass_KeepsItsRules()
+    {
+        await using var host = await StartAsync(static rpc => rpc.AddService<ILock, TestableLock<int>>());
+
+        var e = await Assert.ThrowsAsync<RpcFaultException>(host.CreateClient<ILock>().WithUser(new(new ClaimsIdentity("test"))).TurnAsync);
+
+        Assert.Equal(RpcStatusCode.PermissionDenied, e.Status);
+    }
+
+    [Fact]
+    public async Task Fake_OfAPlainLibrary_AnswersOnceTheRealClassIsUnreachable()
+    {
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(static () => StartAsync(static rpc => rpc.AddService<IDoor, SharedFake>()));
+        await using var host = await StartAsync(static rpc => rpc.AddService<IDoor, SharedFake>().Services
+            .Configure<RpcNetOptions>(static o => o.Authorization.UnreachableClasses.Add("GuardedDoor")));
+
+        Assert.Contains("add \"GuardedDoor\" to RpcNet:Authorization:UnreachableClasses", e.Message);
+        Assert.Equal("fake", await host.CreateClient<IDoor>().OpenAsync());
     }
 
     [Fact]
@@ -120,15 +155,28 @@ public sealed class FakeTests
         public Task<string> OpenAsync() => Task.FromResult("fake");
     }
 
-    private sealed class ScriptedDoor(List<object> answers) : IDoor
+    private sealed class LoggingDoor(IServiceProvider services, ILogger<IDoor> logger) : IDoor
     {
-        public Task<string> OpenAsync() => Task.FromResult((string)answers[0]);
+        public Task<string> OpenAsync()
+        {
+            logger.LogDebug("Opened with {Services}", services);
+            return Task.FromResult("fake");
+        }
     }
 
     private sealed class Spy(IDoor inner) : IDoor
     {
         public Task<string> OpenAsync() => inner.OpenAsync();
     }
+
+    private sealed class FakeLock : ILock
+    {
+        public Task<string> TurnAsync() => Task.FromResult("fake");
+    }
+
+    private abstract class LockBase<T> : GuardedLock;
+
+    private sealed class TestableLock<T> : LockBase<T>;
 
     private sealed class Answering : IInterceptor
     {

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using RpcNet;
 
 namespace Layers.Contracts;
@@ -11,12 +10,12 @@ public interface IDoor
 
 public sealed class SharedFake : IDoor
 {
-    public static IServiceCollection Register(IServiceCollection services) => services.AddScoped<IDoor>(static _ => new SharedFake());
-
     public Task<string> OpenAsync() => Task.FromResult("fake");
 }
 
-public sealed class SharedDecorator(Func<IDoor> inner) : IDoor
+public sealed class SharedDecorator : IDoor
 {
-    public Task<string> OpenAsync() => inner().OpenAsync();
+    public required IDoor Inner { get; init; }
+
+    public Task<string> OpenAsync() => Inner.OpenAsync();
 }
