@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Lifetime;
@@ -123,12 +122,8 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     private bool HasConfiguredLimit(RpcMethod method) =>
         MethodPatterns.Find(Settings.Options.Server.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false).Any();
 
-    private bool IsUnreachable(Type other)
-    {
-        var isListed = Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName);
-        var isOfAnotherServer = IsServedElsewhere(other) && !MayBeGiven(other);
-        return isListed || isOfAnotherServer || IsReplacedByTest(other);
-    }
+    private bool IsUnreachable(Type other) =>
+        Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName) || IsReplacedByTest(other);
 
     private bool IsReplacedByTest(Type other)
     {
@@ -147,18 +142,4 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
     /// <summary>Returns the class from which another one inherits its problem, so that a test's subclass counts as the real class.</summary>
     private Type FindOrigin(Type other) =>
         other.BaseType is { } parent && parent.IsAssignableTo(served.Contract) && DescribeIfReadable(parent) is not null ? FindOrigin(parent) : other;
-
-    private bool IsServedElsewhere(Type other) => _process.Servers.Values.Append(_process.Server)
-        .SelectMany(static server => server.Members.Values.OfType<ServedObject>())
-        .Any(elsewhere => elsewhere.Contract == served.Contract && elsewhere.Classes.Contains(other));
-
-    /// <summary>Whether the served object comes from a factory, or its constructor can get another class from the container.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = ContractMethods.Kept)]
-    private bool MayBeGiven(Type other)
-    {
-        return served.FindRegisteredClass()?.GetConstructors().SelectMany(static c => c.GetParameters()).Any(p => Provides(p.ParameterType)) ?? true;
-
-        bool Provides(Type type) => type.IsAssignableFrom(other) || type == typeof(IServiceProvider) || type == typeof(IServiceScopeFactory)
-            || type.GenericTypeArguments.Any(Provides);
-    }
 }

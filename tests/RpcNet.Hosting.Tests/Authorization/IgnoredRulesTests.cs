@@ -24,6 +24,7 @@ public sealed class IgnoredRulesTests
         ["AllowAnonymous"] = static rpc => rpc.AddService<IVault, Opening>(),
         ["class of another contract"] = static rpc => rpc.AddService<IVault, Creating>().AddService<ICounter, Vault>(),
         ["subclass that implements it again"] = static rpc => rpc.AddService<IVault, Auditing>(),
+        ["new class of another server"] = static rpc => AddStaffServer(rpc.AddService<IVault, Creating>()).AddService<IVault, Vault>(),
         ["class of another server"] = static rpc => AddStaffServer(rpc.AddService<IVault, Fetching>()).AddService<IVault, Vault>(),
     };
 
@@ -106,10 +107,10 @@ public sealed class IgnoredRulesTests
     }
 
     [Fact(Timeout = 60_000)]
-    public async Task Class_ThatAnotherServerServes_LeavesThisOneOpen()
+    public async Task UnreachableClass_ThatAnotherServerServes_LeavesThisOneOpen()
     {
         await using var host = await StartAsync(
-            static rpc => AddStaffServer(rpc.AddService<IVault, Plain>()).AddService<IVault, Vault>(), nameof(ForUsers));
+            static rpc => AddStaffServer(rpc.AddService<IVault, Plain>()).AddService<IVault, Vault>(), nameof(Vault), nameof(ForUsers));
 
         Assert.Equal(Everyone, await CallAsync<IVault>(host, static v => v.OpenAsync()));
     }
