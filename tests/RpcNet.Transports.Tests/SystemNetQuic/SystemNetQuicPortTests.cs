@@ -67,6 +67,34 @@ public sealed class SystemNetQuicPortTests
         await listener.DisposeAsync();
     }
 
+    [Fact]
+    public async Task Listen_RightAfterAHandshakeWasCutOff_Succeeds()
+    {
+        Assert.SkipWhen(SystemNetQuicTransport.UnsupportedReason is not null, SystemNetQuicTransport.UnsupportedReason ?? "");
+        using var limit = new CancellationTokenSource(s_limit);
+        var greeted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = await ListenAsync(new IPEndPoint(IPAddress.Loopback, Ports.Find()), s_alpn, () => greeted.TrySetResult());
+
+        // The client gets no answer through this socket, so the server learns no round-trip time.
+        using var relay = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        var connecting = DialAsync((IPEndPoint)relay.Client.LocalEndPoint!, limit.Token);
+        while (!greeted.Task.IsCompleted)
+        {
+            var packet = await relay.ReceiveAsync(limit.Token);
+            if (!packet.RemoteEndPoint.Equals(listener.LocalEndPoint))
+            {
+                await relay.SendAsync(packet.Buffer, listener.LocalEndPoint, limit.Token);
+            }
+        }
+
+        await listener.DisposeAsync();
+        await using var again = await ListenAsync(listener.LocalEndPoint, s_alpn);
+
+        Assert.Equal(listener.LocalEndPoint, again.LocalEndPoint);
+        await limit.CancelAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => connecting);
+    }
+
     // As another msquic would.
     private static async Task<Socket> TakeAsync(IPEndPoint endPoint)
     {
@@ -94,13 +122,30 @@ public sealed class SystemNetQuicPortTests
         }
     }
 
-    private static Task<ITransportListener> ListenAsync(IPEndPoint endPoint, SslApplicationProtocol alpn) =>
+    private static Task<ITransportListener> ListenAsync(IPEndPoint endPoint, SslApplicationProtocol alpn, Action? onHello = null) =>
         new SystemNetQuicTransport().ListenAsync(new TransportListenerOptions
         {
             EndPoint = endPoint,
             ApplicationProtocols = [alpn],
-            Tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server },
+            Tls = new TlsServerOptions
+            {
+                SelectIdentity = _ =>
+                {
+                    onHello?.Invoke();
+                    return TestCertificates.Shared.Server;
+                },
+            },
         }).AsTask();
+
+    private static Task<ITransportConnection> DialAsync(IPEndPoint endPoint, CancellationToken cancellationToken = default) =>
+        new SystemNetQuicTransport().ConnectAsync(
+            new TransportConnectOptions
+            {
+                EndPoint = endPoint,
+                ApplicationProtocols = [s_alpn],
+                Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
+            },
+            cancellationToken).AsTask();
 
     private static async Task<(ITransportListener Listener, ITransportConnection Client, ITransportConnection Server)> ConnectAsync(
         IPEndPoint? bind = null)
@@ -108,12 +153,7 @@ public sealed class SystemNetQuicPortTests
         Assert.SkipWhen(SystemNetQuicTransport.UnsupportedReason is not null, SystemNetQuicTransport.UnsupportedReason ?? "");
         var listener = await ListenAsync(bind ?? new IPEndPoint(IPAddress.Loopback, 0), s_alpn);
         var accepting = listener.AcceptAsync().AsTask();
-        var client = await new SystemNetQuicTransport().ConnectAsync(new TransportConnectOptions
-        {
-            EndPoint = listener.LocalEndPoint,
-            ApplicationProtocols = [s_alpn],
-            Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
-        });
+        var client = await DialAsync(listener.LocalEndPoint);
         return (listener, client, await accepting.WaitAsync(s_limit));
     }
 }

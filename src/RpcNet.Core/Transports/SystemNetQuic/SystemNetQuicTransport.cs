@@ -22,7 +22,8 @@ namespace RpcNet.Transports;
 /// </remarks>
 public sealed class SystemNetQuicTransport : ITransport
 {
-    private const int ProbeAttempts = 100;
+    // These take 5 s. A handshake that a listener's disposal cuts off keeps the port for three probe timeouts of a second each.
+    private const int ProbeAttempts = 500;
 
     private static readonly TimeSpan s_probeInterval = TimeSpan.FromMilliseconds(10);
 
