@@ -8,6 +8,7 @@ internal static class TestFakes
 {
     /// <summary>Whether a class, or its object if that exists already, stands in for <paramref name="real"/> and doesn't wrap it.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only tests get here.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only tests get here.")]
     public static bool IsFake(Type type, object? instance, Type contract, Type real)
     {
         if (instance is not null && type.GetInterface("Castle.DynamicProxy.IProxyTargetAccessor") is { } castle)
