@@ -58,7 +58,8 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
             return;
         }
 
-        if (_created.GetOrAdd(type, static (_, call) => call.Rules.DescribeCreated(call.Service), (Rules: this, Service: service)) is { } problem)
+        var problem = _created.GetOrAdd(type, static (_, c) => c.Rules.DescribeCreated(c.Service), (Rules: this, Service: service));
+        if (problem is not null)
         {
             throw new InvalidOperationException(problem);
         }
@@ -123,7 +124,8 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         MethodPatterns.Find(Settings.Options.Server.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false).Any();
 
     private bool IsUnreachable(Type other) =>
-        Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName) || IsReplacedByTest(other);
+        Settings.Options.Authorization.UnreachableClasses.Any(name => name == other.Name || name == other.FullName)
+        || IsReplacedByTest(other);
 
     private bool IsReplacedByTest(Type other)
     {
@@ -139,7 +141,14 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
         && served.FindDescriptor()?.ImplementationFactory?.Method.DeclaringType is { } code
         && TestFakes.MayHoldFakes(code.Assembly, FindOrigin(other));
 
-    /// <summary>Returns the class from which another one inherits its problem, so that a test's subclass counts as the real class.</summary>
-    private Type FindOrigin(Type other) =>
-        other.BaseType is { } parent && parent.IsAssignableTo(served.Contract) && DescribeIfReadable(parent) is not null ? FindOrigin(parent) : other;
+    /// <summary>Returns the class that another one inherits its problem from. So a test's subclass counts as the real class.</summary>
+    private Type FindOrigin(Type other)
+    {
+        while (other.BaseType is { } parent && parent.IsAssignableTo(served.Contract) && DescribeIfReadable(parent) is not null)
+        {
+            other = parent;
+        }
+
+        return other;
+    }
 }

@@ -22,5 +22,6 @@ internal static class TestFakes
     }
 
     /// <summary>A library without RpcNet.Testing doesn't count, because nothing tells its fakes from its decorators.</summary>
-    public static bool MayHoldFakes(Assembly code, Type real) => !code.IsDynamic && code != real.Assembly && ApplicationAssemblies.IsOfTests(code);
+    public static bool MayHoldFakes(Assembly code, Type real) =>
+        !code.IsDynamic && code != real.Assembly && ApplicationAssemblies.IsOfTests(code);
 }
