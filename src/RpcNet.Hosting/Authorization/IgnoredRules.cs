@@ -36,7 +36,8 @@ internal sealed class IgnoredRules(ServedObject served, IServiceProvider service
                 continue;
             }
 
-            problem += $" If no call gets there, add \"{other.Name}\" to {Settings.Section}:Authorization:UnreachableClasses.";
+            problem += " If no class of this process passes calls to it, "
+                + $"add \"{other.Name}\" to {Settings.Section}:Authorization:UnreachableClasses.";
             if (MayFactoryCreateFakeOf(other))
             {
                 _undecided.Add((FindOrigin(other), problem));

@@ -27,10 +27,10 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider,
         services.GetRequiredService<PeerVerdicts>(), KnownUsers.Exist(services));
 
-    /// <summary>Reads the rules of all methods. The server then listens.</summary>
+    /// <summary>Reads the rules of all methods, before the server listens.</summary>
     /// <param name="clients">Validates the certificates of clients; null accepts none.</param>
-    /// <exception cref="RpcNetStartupException">A policy doesn't exist, a rule wouldn't apply, or nobody could call a method.</exception>
-    public async Task PrepareAsync(PeerCertificateValidator? clients)
+    /// <returns>What must stop the start: a policy doesn't exist, a rule wouldn't apply, or nobody could call a method.</returns>
+    public async Task<List<string>> PrepareAsync(PeerCertificateValidator? clients)
     {
         var settings = services.GetRequiredService<RpcNetSettings>();
         var container = services.GetService<IServiceProviderIsService>();
@@ -67,10 +67,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
                 + (knowsMembers ? $"Turn off {settings.Section}:Certificates:Cluster:AllowAnonymous." : "Call AddCluster too."));
         }
 
-        if (problems.Count > 0)
-        {
-            throw new RpcNetStartupException([.. problems.Distinct()]);
-        }
+        return problems;
     }
 
     /// <summary>Called once for each method, while the server is created.</summary>

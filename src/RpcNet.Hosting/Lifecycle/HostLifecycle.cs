@@ -114,6 +114,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         // A host without a server may still have gateways and HTTP endpoints to drain.
         _drainTimeout = parts.Budget.Fit(parts.Servers.Max(static server => server.DrainTimeout), options, logger);
         HostingLog.EngineSelected(logger, parts.Transport.Name);
+        await PrepareServersAsync().ConfigureAwait(false);
         foreach (var server in parts.Servers)
         {
             await server.ListenAsync(cancellationToken).ConfigureAwait(false);
@@ -129,6 +130,21 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         if (settings.ServeWhileStarting)
         {
             host.MarkReady();
+        }
+    }
+
+    /// <summary>Reports the problems of all servers together, because the remedy for one can hide that of another.</summary>
+    private async Task PrepareServersAsync()
+    {
+        List<string> problems = [];
+        foreach (var server in parts.Servers)
+        {
+            problems.AddRange(await server.PrepareAsync().ConfigureAwait(false));
+        }
+
+        if (problems.Count > 0)
+        {
+            throw new RpcNetStartupException([.. problems.Distinct()]);
         }
     }
 

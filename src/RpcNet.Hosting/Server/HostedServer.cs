@@ -44,12 +44,23 @@ internal sealed class HostedServer(
 
     private string Setting => $"{parts.AddressKey} = '{Address}'";
 
+    /// <summary>Reads the rules of the methods, and returns the problems that must stop the start.</summary>
+    public async Task<List<string>> PrepareAsync()
+    {
+        if (!Serves)
+        {
+            return [];
+        }
+
+        var clients = ConnectionSettings.ServerTls(parts.Certificates, parts.Name).ValidateClient;
+        return await parts.Authorization.PrepareAsync(clients).ConfigureAwait(false);
+    }
+
     public async Task ListenAsync(CancellationToken cancellationToken)
     {
         if (Serves)
         {
             var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name, AgentIdentity);
-            await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
 
             // Members reach each other's ports, so gossip stays away from public routes.
             List<IConnectionHandler> handlers = [.. parts.Handlers.Where(static h => h.ApplicationProtocol != ClusterProtocol.Alpn)];

@@ -115,6 +115,17 @@ public sealed class IgnoredRulesTests
         Assert.Equal(Everyone, await CallAsync<IVault>(host, static v => v.OpenAsync()));
     }
 
+    /// <summary>UnreachableClasses holds for all servers, so the user must see each server that may pass calls on.</summary>
+    [Fact(Timeout = 60_000)]
+    public async Task Rules_ThatWouldNotApplyOnTwoServers_AreReportedTogether()
+    {
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(static () => StartAsync(
+            static rpc => AddStaffServer(rpc.AddService<IVault, Plain>()).AddService<IVault, Creating>(), nameof(ForUsers)));
+
+        Assert.Contains("write AddService<IVault, Vault, Plain>()", e.Message);
+        Assert.Contains("write AddService<IVault, Vault, Creating>()", e.Message);
+    }
+
     [Theory(Timeout = 60_000)]
     [InlineData("Vault")]
     [InlineData("RpcNet.Hosting.Tests.Authorization.IgnoredRulesTests+Vault")]
