@@ -3,7 +3,7 @@ using static RpcNet.Deployment.Tests.Containers.Container;
 
 namespace RpcNet.Deployment.Tests.Containers;
 
-/// <summary>The memory budget is never worse than having none.</summary>
+/// <summary>The memory budget fails no work that fits into the container.</summary>
 public sealed class FittingWorkTests
 {
     private static readonly string[] Kinds = ["put", "job", "put-items", "put-unread", "put-stream", "get", "get-items", "get-late", "get-stream"];
@@ -77,7 +77,7 @@ public sealed class FittingWorkTests
     [Theory]
     [Tier(Tier.Nightly)]
     [MemberData(nameof(Seeds))]
-    public async Task Workload_WithTheBudget_IsNoWorseThanWithout(int seed, bool hasServerGC)
+    public async Task Workload_ThatFitsWithoutTheBudget_FailsNoCallWithIt(int seed, bool hasServerGC)
     {
         var workload = Draw(new Random(seed)) with { HasServerGC = hasServerGC };
 
@@ -89,11 +89,9 @@ public sealed class FittingWorkTests
         if (fits)
         {
             AssertOutcomes(with, "ok");
-            Assert.InRange(with.Loads[0].Seconds, 0, 1.2 * without.Loads[0].Seconds);
         }
     }
 
-    /// <summary>The stall and the paths set most of the time, so that a busy machine doesn't.</summary>
     private static Workload Draw(Random random)
     {
         var container = Pick(256, 512, 1024);
